@@ -9,7 +9,7 @@ response time.
 - **Missing**: the largest share of the connections before that was missing at one moment, exact to 10 ms.
 - **Recovery**: connections and deliveries are back within `SHARE` of before, and the p95 is at most as much above it, or
   `SLACK_MS`: in one second, and on average over the `STEADY_S` seconds that begin with it, in none of which connections
-  are missing again. It is the end of that second. The fault may still be on: healing it is no recovery of the service.
+  are missing again. It is the end of that second.
 - **Interruption**: the longest row of seconds without any delivery.
 
 What is not known is None: there was no hold before the fault, or the run ended before service was back for long enough.
@@ -17,7 +17,7 @@ What is not known is None: there was no hold before the fault, or the run ended 
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate
@@ -29,7 +29,17 @@ from squall.findings.outages import served_in
 from squall.metrics.totals import Follower, Totals
 from squall.record.failures import EndedConnection
 from squall.record.findings import SHARE, STEADY_S, Failover, ServiceLevel
-from squall.record.snapshots import FAULT, FAULT_HEALED, FAULT_ORDERED, ConnectionChange, Event, Interval
+from squall.record.snapshots import (
+    FAULT,
+    FAULT_HEALED,
+    FAULT_ORDERED,
+    HEALING_ORDERED,
+    HEALTH_CHECK_FAILED,
+    NODE_REMOVED,
+    ConnectionChange,
+    Event,
+    Interval,
+)
 from squall.statistics.estimates import milliseconds
 from squall.statistics.phases import phase_at
 
@@ -40,6 +50,7 @@ WATCHED_MAX_S: Final = 3600
 """The longest time after a fault that is looked at."""
 
 _NS: Final = 1_000_000_000
+_EVENTS: Final = (FAULT_ORDERED, FAULT, HEALTH_CHECK_FAILED, NODE_REMOVED, HEALING_ORDERED, FAULT_HEALED)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,13 +71,14 @@ class Failovers(Follower):
     def __init__(self) -> None:
         self._events: list[Event] = []
         self._since_ns = 0
+        self._held = 0
         self._quiet: deque[ServedSecond] = deque(maxlen=BEFORE_S)
         """The last seconds in which no node was broken, and service was as usual."""
         self._watched: dict[str, _Watched] = {}
 
     def happened(self, event: Event) -> None:
         """Add an event; only those of node faults count."""
-        if event.node and event.kind in (FAULT_ORDERED, FAULT, FAULT_HEALED):
+        if event.node and event.kind in _EVENTS:
             self._events.append(event)
 
     def add(self, interval: Interval, totals: Totals) -> Iterable[Event]:
@@ -78,6 +90,7 @@ class Failovers(Follower):
                 self._take(event)
         if interval.at_ns <= since_ns:
             return ()
+        self._held = interval.held
         phases = [phase_at(totals.phases.values(), at_ns) for at_ns in (since_ns + 1, interval.at_ns)]
         if any(phase is None or phase.kind != "sustained" for phase in phases):
             return ()  # in its last second a hold may end, and with it connections
@@ -93,7 +106,7 @@ class Failovers(Follower):
         at_s = event.at_ns / _NS
         if event.name not in self._watched:
             found = Failover(name=event.name, nodes=(), ordered_s=at_s)
-            self._watched[event.name] = _Watched(found, tuple(self._quiet))
+            self._watched[event.name] = _Watched(found, tuple(self._quiet), self._held)
         self._watched[event.name].happened(event, at_s)
 
     @property
@@ -121,6 +134,10 @@ class _Watched:
 
     found: Failover
     before: Sequence[ServedSecond]
+    held: int
+    """Connections before the first of `changes`."""
+    detected_s: dict[tuple[str, str], float] = field(default_factory=dict)
+    """By kind of event and node, when the cluster detected the fault."""
     seconds: list[ServedSecond] = field(default_factory=list)
     changes: list[ConnectionChange] = field(default_factory=list)
     silent_s: list[float] = field(default_factory=list)
@@ -134,8 +151,12 @@ class _Watched:
             self.found = replace(found, nodes=(*found.nodes, event.node))
         elif event.kind == FAULT:
             self.found = replace(found, took_s=at_s, verified=event.verified is not False)
-        else:
+        elif event.kind == FAULT_HEALED:
             self.found = replace(found, healed_s=at_s)
+        elif event.kind != HEALING_ORDERED:
+            self.detected_s[event.kind, event.node] = at_s
+        elif found.healing_s is None and found.healed_s is None:
+            self.found = replace(found, healing_s=at_s)
 
     def add(
         self, second: ServedSecond, changes: Iterable[ConnectionChange], silent_s: Iterable[float]
@@ -146,7 +167,12 @@ class _Watched:
             self.changes += changes
             since_s = [each for each in (*self.silent_s, *silent_s) if each >= self.found.ordered_s]
             self.silent_s = sorted(since_s)[:1]
-        self.is_recovered = self.result().recovery_s is not None
+        result = self.result()
+        self.is_recovered = result.recovery_s is not None and not result.still_missing
+
+    def _detected_after(self, kind: str, zero_s: float) -> float | None:
+        times_s = [at_s for (detected, _), at_s in self.detected_s.items() if detected == kind]
+        return max(0.0, max(times_s) - zero_s) if times_s else None
 
     def result(self) -> Failover:
         """What was seen so far."""
@@ -159,6 +185,7 @@ class _Watched:
         back = None if before is None else _back(seconds, before, zero_s)
         until_s = seconds[-1].end_s if back is None and seconds else zero_s if back is None else back.end_s
         lost = [change for change in changes if change.lost and zero_s <= change.at_s <= until_s]
+        held_before = min((each.held for each in self.before), default=0)
         return replace(
             self.found,
             zero_s=zero_s,
@@ -166,7 +193,12 @@ class _Watched:
             connects_failed=sum(each.connects_failed for each in seconds if each.end_s <= until_s),
             detection_s=_median([(change.at_s - zero_s, change.lost) for change in lost]),
             detection_last_s=lost[-1].at_s - zero_s if lost else None,
-            missing_most=_missing_most(self.before, changes, before),
+            health_check_s=self._detected_after(HEALTH_CHECK_FAILED, zero_s),
+            load_balancer_s=self._detected_after(NODE_REMOVED, zero_s),
+            reconnected_s=_reconnected_after(changes, lost[-1], zero_s) if lost else None,
+            connects_peak_hz=_peak_connects(changes),
+            still_missing=max(0, held_before - seconds[-1].held) if seconds else 0,
+            missing_most=_missing_most(self.held, changes, before),
             recovery_s=None if back is None else back.end_s - zero_s,
             interruption_s=_longest_interruption(seconds),
             watched_s=max(0.0, seconds[-1].end_s - zero_s) if seconds else 0.0,
@@ -239,13 +271,31 @@ def _back(seconds: Sequence[ServedSecond], before: ServiceLevel, zero_s: float) 
     return None
 
 
-def _missing_most(
-    quiet: Sequence[ServedSecond], changes: Iterable[ConnectionChange], before: ServiceLevel | None
+def _reconnected_after(
+    changes: Iterable[ConnectionChange], last_loss: ConnectionChange, zero_s: float
 ) -> float | None:
-    """From the connections at the end of the last quiet second, and every change since."""
+    missing = 0
+    for change in changes:
+        missing += change.ended - change.opened
+        if missing <= 0 and change >= last_loss:
+            return change.at_s - zero_s
+    return None
+
+
+def _peak_connects(changes: Iterable[ConnectionChange]) -> int:
+    by_second: Counter[int] = Counter()
+    for change in changes:
+        by_second[int(change.at_s)] += change.opened
+    return max(by_second.values(), default=0)
+
+
+def _missing_most(
+    held: int, changes: Iterable[ConnectionChange], before: ServiceLevel | None
+) -> float | None:
+    """From the connections held before the fault, and every change since."""
     if before is None or not before.connections:
         return None
-    steps = accumulate((change.opened - change.ended for change in changes), initial=quiet[-1].held)
+    steps = accumulate((change.opened - change.ended for change in changes), initial=held)
     return max(0.0, 1 - min(steps) / before.connections)
 
 

@@ -65,7 +65,7 @@ class ServiceLevel(msgspec.Struct, frozen=True, kw_only=True):
 class Failover(msgspec.Struct, frozen=True, kw_only=True):
     """What clients saw of a fault of nodes; `squall.findings.failover` explains the figures.
 
-    `ordered_s`, `took_s`, `zero_s` and `healed_s` are seconds of the run, all other times seconds after `zero_s`.
+    `ordered_s`, `took_s`, `zero_s`, `healing_s` and `healed_s` are seconds of the run, other times seconds after `zero_s`.
     """
 
     name: str
@@ -77,6 +77,8 @@ class Failover(msgspec.Struct, frozen=True, kw_only=True):
     """Whether a check saw that; else it is the end of the command."""
     zero_s: float | None = None
     """Time zero of the failover."""
+    healing_s: float | None = None
+    """When squall began to heal nodes that were still down."""
     healed_s: float | None = None
     """When all nodes were seen to be up again."""
     lost: int = 0
@@ -86,6 +88,16 @@ class Failover(msgspec.Struct, frozen=True, kw_only=True):
     detection_s: float | None = None
     """The median time until a lost connection was noticed."""
     detection_last_s: float | None = None
+    health_check_s: float | None = None
+    """Until the cluster's health check failed; of several nodes, the last that it detected."""
+    load_balancer_s: float | None = None
+    """Until the load balancer removed the node; of several, the last that it removed."""
+    reconnected_s: float | None = None
+    """Until all lost connections were replaced."""
+    connects_peak_hz: int = 0
+    """The reconnect storm: the most connections established in one second of the run."""
+    still_missing: int = 0
+    """Connections that were not back at the end."""
     missing_most: float | None = None
     """The largest share of the connections that was missing at one moment."""
     recovery_s: float | None = None

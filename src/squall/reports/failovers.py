@@ -63,12 +63,20 @@ def _figures(found: Failover) -> Iterator[tuple[str, str, str, str]]:
             f"half of the {count(found.lost)} lost connections; {last}",
             "",
         )
+    for name, seconds, meaning in (
+        ("health check failed after", found.health_check_s, "the cluster's own health check"),
+        ("node removed after", found.load_balancer_s, "the load balancer sends no new connections to it"),
+    ):
+        yield name, "not observed" if seconds is None else duration(seconds), meaning, ""
     yield (
         "missing",
         percent(found.missing_most),
         "of the connections before, at the worst moment",
         "connections",
     )
+    if found.lost:
+        reconnected = "not by the end" if found.reconnected_s is None else duration(found.reconnected_s)
+        yield "all reconnected after", reconnected, f"at up to {count(found.connects_peak_hz)} connects/s", ""
     if found.connects_failed:
         yield "connects failed", count(found.connects_failed), "until service was back", ""
     back = "not by the end" if found.recovery_s is None else duration(found.recovery_s)

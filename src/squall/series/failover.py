@@ -36,7 +36,7 @@ from squall.series.base import (
     ramps,
     seconds,
 )
-from squall.statistics.formatting import count, milliseconds, percent
+from squall.statistics.formatting import count, duration, milliseconds, percent
 
 if TYPE_CHECKING:
     from squall.cluster.base import Action
@@ -469,6 +469,7 @@ _COLUMNS: Final[tuple[Column[FailoverResult], ...]] = (
     Column("what failed", lambda each: ", ".join(each.affected_nodes)),
     Column("noticed after", lambda each: milliseconds(each.failure.detection_time)),
     Column("connections missing", lambda each: percent(each.failure.connection_loss)),
+    Column("reconnected after", lambda each: duration(each.metrics.reconnected_s if each.metrics else None)),
     Column("recovered after", lambda each: milliseconds(each.failure.recovery_time)),
     Column("messages lost", _lost),
     Column("bounds", lambda each: each.outcome),

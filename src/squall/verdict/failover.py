@@ -13,7 +13,7 @@ from typing import Final
 
 from squall.faults.node import NodeFault, nodes_of
 from squall.metrics.totals import Totals
-from squall.record.findings import SHARE, STEADY_S, Failover
+from squall.record.findings import STEADY_S, Failover
 from squall.record.verdicts import Judgement
 from squall.scenario.models import Scenario
 from squall.statistics.estimates import number
@@ -61,15 +61,14 @@ def _judged(fault: NodeFault, seen: Failover | None, scenario: Scenario) -> Iter
     else:
         yield judge_figure(
             f"{name}: connections",
-            _came_back(seen),
-            ">=",
-            1 - SHARE,
+            _still_missing(seen),
+            "<=",
             bound="all come back",
             source="failover",
         )
     yield judge_figure(
         f"{name}: recovery",
-        None if seen is None else _recovery(seen),
+        None if seen is None else _recovery(seen, needs_healing=_broken_share(fault, scenario) == 1),
         "<=",
         fault.recovery_max,
         bound=f"<= {duration(fault.recovery_max)}",
@@ -82,29 +81,40 @@ def _missing_max(fault: NodeFault, scenario: Scenario) -> float:
     """The share of the connections that may be missing; 1 if that is all of them."""
     if fault.missing_max is not None:
         return fault.missing_max
+    return min(1.0, _TOLERANCE * _broken_share(fault, scenario))
+
+
+def _broken_share(fault: NodeFault, scenario: Scenario) -> float:
+    """The share of the nodes that clients cannot reach."""
     cluster = scenario.cluster
     if cluster is None:
         return 1.0
     nodes = nodes_of(fault, cluster, scenario.seed)
     if not set(nodes) <= set(cluster.nodes):
         return 1.0  # a load balancer has them all
-    return min(1.0, _TOLERANCE * len(nodes) / len(cluster.nodes))
+    return len(nodes) / len(cluster.nodes)
 
 
-def _came_back(seen: Failover | None) -> Estimate | None:
+def _still_missing(seen: Failover | None) -> Estimate | None:
     if seen is None or seen.before is None or seen.after is None or not seen.before.connections:
         return None
-    share = seen.after.connections / seen.before.connections
-    return Estimate.exact(
-        share, f"{number(round(seen.after.connections))} of {number(round(seen.before.connections))}"
-    )
+    before = round(seen.before.connections)
+    return Estimate.exact(seen.still_missing, f"{number(before - seen.still_missing)} of {number(before)}")
 
 
-def _recovery(seen: Failover) -> Estimate | None:
-    """The time; of a service that was not back at the end of the run, the least that it can be."""
+def _recovery(seen: Failover, *, needs_healing: bool) -> Estimate | None:
+    """The time; of a service that was not back at the end of the run, the least that it can be.
+
+    If other nodes are left, they must take over: service that returns only with the healed nodes has not recovered.
+    """
     if seen.before is None or seen.zero_s is None:
         return None
     if seen.recovery_s is not None:
+        broken_s = math.inf if seen.healing_s is None else seen.healing_s - seen.zero_s
+        if seen.recovery_s > broken_s and not needs_healing:
+            return Estimate(
+                broken_s, math.inf, f"not until the nodes were healed, after {duration(broken_s)}"
+            )
         return Estimate.exact(seen.recovery_s, f"as before after {duration(seen.recovery_s)}")
     least_s = max(0.0, seen.watched_s - STEADY_S)
     return Estimate(

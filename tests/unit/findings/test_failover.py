@@ -34,18 +34,25 @@ def event(kind: str, at_s: float, node: str = "node-1", verified: bool | None = 
     return Event(at_ns=round(at_s * 1e9), kind=kind, text="", name="crash", node=node, verified=verified)
 
 
-def watch(seconds: list[Interval], *changes: ConnectionChange, took_s: float | None = 5.2) -> Failover:
+def watch(
+    seconds: list[Interval],
+    *changes: ConnectionChange,
+    took_s: float | None = 5.2,
+    events: tuple[Event, ...] = (),
+) -> Failover:
     """A fault that is ordered after 5.1 s, in a hold that lasts as long as these seconds."""
     found = Failovers()
     totals = some_totals(phases=[phase(1, "hold", "sustained", 0, None)], followers=[found])
     totals.happened(event("fault_ordered", 5.1))
     if took_s is not None:
         totals.happened(event("fault", took_s, verified=True))
+    for later in events:
+        totals.happened(later)
     for each in seconds:
         since_s, until_s = each.at_ns / 1e9 - 1, each.at_ns / 1e9
         totals.add(replace(each, changes=[c for c in changes if since_s < c.at_s <= until_s]))
     (got,) = found.all
-    assert found.are_recovered(1) == (got.recovery_s is not None)
+    assert found.are_recovered(1) == (got.recovery_s is not None and not got.still_missing)
     assert not found.are_recovered(2)
     return got
 
@@ -61,6 +68,8 @@ def test_a_third_of_the_connections_goes_and_comes_back() -> None:
     assert got.missing_most == pytest.approx(1 / 3)
     assert got.recovery_s == pytest.approx(2.8)
     assert got.interruption_s == 0
+    assert (got.reconnected_s, got.connects_peak_hz, got.still_missing) == (pytest.approx(2.3), 50, 0)
+    assert (got.health_check_s, got.load_balancer_s) == (None, None)
     assert got.before == ServiceLevel(connections=300, delivered_hz=1000, response_p95_ms=P95_MS)
     assert got.after == replace(got.before, delivered_hz=995)
 
@@ -165,3 +174,16 @@ def test_the_largest_gap_is_that_of_a_replay(steps: list[tuple[int, int]]) -> No
         least = min(least, held)
     got = watch([a_second(n) for n in range(40)], *changes)
     assert got.missing_most == pytest.approx(1 - least / HELD)
+
+
+def test_each_observer_has_its_own_detection_time() -> None:
+    events = event("health_check_failed", 7.2), event("node_removed", 9.2), event("healing_ordered", 12)
+    got = watch([a_second(n) for n in range(20)], events=events)
+    assert (got.health_check_s, got.load_balancer_s, got.healing_s) == pytest.approx((2, 4, 12))
+
+
+def test_one_connection_that_stays_away_is_counted() -> None:
+    seconds = [a_second(n, HELD if n < 5 else HELD - 1) for n in range(20)]
+    got = watch(seconds, lost(5.3, 100), opened(5.9, 99))
+    assert got.recovery_s is not None
+    assert (got.reconnected_s, got.still_missing) == (None, 1)

@@ -181,7 +181,10 @@ def test_one_that_fails_and_one_that_did_not_run_are_counted() -> None:
 
 def test_the_page_has_a_row_for_each_scenario() -> None:
     text = markdown_of(FailoverSeries.report(combined(result(0))), {})
-    assert "| Single Node Failure | ws-node-1 | 50 ms | 33.3 % | 1.94 s | 0 of 5,000 | passed |" in text
+    assert (
+        "| Single Node Failure | ws-node-1 | 50 ms | 33.3 % | not measured | 1.94 s | 0 of 5,000 | passed |"
+        in text
+    )
 
 
 def test_advice_has_evidence_and_a_sound_scenario_gets_none() -> None:

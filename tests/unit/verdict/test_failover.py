@@ -72,6 +72,9 @@ def test_a_good_failover_keeps_every_bound() -> None:
         ("kill: in effect", {"verified": False}, "unknown"),
         ("kill: connections", {"missing_most": 0.4}, "failed"),
         ("kill: connections", {"missing_most": None}, "unknown"),
+        ("kill: recovery", {"healing_s": 15.0}, "passed"),
+        ("kill: recovery", {"healing_s": 13.0}, "unknown"),
+        ("kill: recovery", {"healing_s": 45.0, "recovery_s": 36.0}, "failed"),
         ("kill: recovery", {"recovery_s": 31.0}, "failed"),
         ("kill: recovery", {"recovery_s": None, "watched_s": 20}, "unknown"),
         ("kill: recovery", {"recovery_s": None, "watched_s": 60}, "failed"),
@@ -85,7 +88,7 @@ def test_where_all_connections_may_go_all_must_come_back() -> None:
     everybody = {"nodes": ["lb"]}
     gone = replace(SEEN, missing_most=1.0)
     assert truths(seen=gone, fault=everybody)["kill: connections"] == "passed"
-    fewer = replace(gone, after=replace(USUAL, connections=280))
+    fewer = replace(gone, still_missing=1)
     assert truths(seen=fewer, fault=everybody)["kill: connections"] == "failed"
 
 
@@ -100,3 +103,7 @@ def test_less_than_a_thousandth_of_the_messages_may_be_lost(counts: dict[str, in
 def test_a_fault_that_never_began_is_not_judged_by_what_was_not_seen() -> None:
     got = truths(seen=None)
     assert {got[f"kill: {what}"] for what in ("in effect", "connections", "recovery")} == {"unknown"}
+
+
+def test_recovery_after_healing_counts_if_no_node_was_left() -> None:
+    assert truths(seen=replace(SEEN, healing_s=13.0), fault={"nodes": ["lb"]})["kill: recovery"] == "passed"
