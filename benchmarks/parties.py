@@ -62,6 +62,13 @@ def delaying_server(noted: Path) -> Iterator[str]:
 
 
 @contextmanager
+def known_service(name: str) -> Iterator[tuple[str, int]]:
+    """One of `known_services`; gives its URL and its process ID."""
+    with _server([sys.executable, str(Path(__file__).with_name("known_services.py")), name]) as told:
+        yield f"ws://127.0.0.1:{told['port']}/", told["pid"]
+
+
+@contextmanager
 def _on_a_core_of_its_own(processes: Sequence[int]) -> Iterator[None]:
     """Give a server one core, and the others to clients that are started meanwhile.
 

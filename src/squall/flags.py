@@ -12,6 +12,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from keyword import iskeyword
 from typing import Final
 
 _NAMES: Final = re.compile(r"(-[\w/-]+(?:, -[\w-]+)*)(?: (.+?))??( \+)?")
@@ -42,7 +43,8 @@ class Flag:
     @property
     def key(self) -> str:
         """Its name as a parameter."""
-        return self.name.lstrip("-").replace("-", "_")
+        key = self.name.lstrip("-").replace("-", "_")
+        return f"{key}_" if iskeyword(key) else key
 
     @property
     def source(self) -> str:

@@ -93,8 +93,8 @@ def execute_series(
 
     import uvloop
 
-    arguments = _arguments(series, given)
-    _refuse(series, given)
+    arguments = arguments_of(series, given)
+    refuse_flags(series, given)
     test = series.requested(_scale(state, scale), **arguments)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         return runner.run(_run_all(state, test, url, given))
@@ -109,7 +109,7 @@ def _scale(state: State, given: str | None) -> Scale:
     raise typer.BadParameter(f"{text!r} is none of {', '.join(SCALES)}", param_hint="--scale")
 
 
-def _refuse(series: AnySeries, given: Mapping[str, Any]) -> None:
+def refuse_flags(series: AnySeries, given: Mapping[str, Any]) -> None:
     """Refuse flags that the test would ignore."""
     for flag in FLAGS:
         why = series.why_not(flag.setting)
@@ -117,7 +117,7 @@ def _refuse(series: AnySeries, given: Mapping[str, Any]) -> None:
             raise typer.BadParameter(f"{series.called} takes none: {why}", param_hint=flag.name)
 
 
-def _arguments(series: AnySeries, given: dict[str, Any]) -> dict[str, Any]:
+def arguments_of(series: AnySeries, given: dict[str, Any]) -> dict[str, Any]:
     """The arguments of the test from the flags that it reads itself, which are removed from `given`."""
     own = [(flag, flag.setting) for flag in series.flags()]
     own += [(flag, series.command.sizes[flag.key]) for flag in FLAGS if flag.key in series.command.sizes]
@@ -164,7 +164,7 @@ async def _run_all(state: State, test: Series[Any, Any, Any], url: str | None, g
         fixed |= {} if url is None else {"target.url": ([url], "argument URL")}
         base = load_arguments(state, file, given, fixed=fixed, instead={}).scenario
         async with watched(state, base) as (others, switch):
-            progress = _Progress(state, test, others)
+            progress = Progress(state, test, others)
             result = await run.run_steps(
                 test,
                 base,
@@ -177,11 +177,11 @@ async def _run_all(state: State, test: Series[Any, Any, Any], url: str | None, g
                 command=state.command,
             )
             with contextlib.suppress(BrokenPipeError, EnvironmentFailure):
-                _show(state, test, base, result)
+                show_result(state, test, base, result)
     return int(result.exit_code)
 
 
-def _show(state: State, test: Series[Any, Any, Any], base: Scenario, result: Any) -> None:
+def show_result(state: State, test: Series[Any, Any, Any], base: Scenario, result: Any) -> None:
     """Print the result and its path."""
     from squall.series.stored import page_of
 
@@ -192,7 +192,7 @@ def _show(state: State, test: Series[Any, Any, Any], base: Scenario, result: Any
         state.say(f"report: {page}")
 
 
-class _Progress:
+class Progress:
     """Shows the runs of a test while they last."""
 
     def __init__(self, state: State, test: Series[Any, Any, Any], others: Sequence[LiveView]) -> None:
@@ -201,7 +201,7 @@ class _Progress:
 
     def planned(self, scenarios: Sequence[Scenario]) -> None:
         """Called with all runs before the first one starts."""
-        if not self._test.is_one_run:
+        if not self._test.is_one_run and not self._test.is_search:
             held = duration(sum(each.load.hold for each in scenarios))
             steps = (
                 f"{len(scenarios)} {self._test.step}{'s, one after another' if len(scenarios) > 1 else ''}"

@@ -186,6 +186,8 @@ class Series(ABC, Generic[T, S, R]):
     """The name of a step's run folder, inside the folder of the series."""
     is_one_run: ClassVar[bool] = False
     """Whether the test is a single run; the test's folder is then the run folder."""
+    is_search: ClassVar[bool] = False
+    """Whether the steps depend on the results (`remaining`), so that their number is not known at the start."""
     populations_max: ClassVar[int | None] = 1
     method: ClassVar[Sequence[str]] = ()
     """How the test measures, for its report."""
@@ -240,9 +242,19 @@ class Series(ABC, Generic[T, S, R]):
         """Scenario settings that all steps start from; flags and keyword arguments override them."""
         return {}
 
+    def fitted(self, target: Target) -> Self:  # noqa: ARG002 - most need nothing
+        """The test as it runs on this target and this machine; by default unchanged."""
+        return self
+
     @abstractmethod
     def steps(self, target: Target) -> Iterable[Step[T]]:
         """The steps, in order. Raises `SquallError`: the steps cannot run on this target."""
+
+    def remaining(
+        self, planned: Sequence[Step[T]], results: Sequence[S], _target: Target, /
+    ) -> Sequence[Step[T]]:
+        """The steps that are still to run after these results; none ends the test. By default the rest of `steps`."""
+        return planned[len(results) :]
 
     @abstractmethod
     def judge_step(self, step: FinishedStep[T]) -> S:

@@ -13,6 +13,7 @@ if TYPE_CHECKING:
 
 SERIES: Final = {
     "scaling": "Test how latency grows with the number of connections, one level after another.",
+    "capacity": "Find how many connections a service holds, and what breaks first.",
     "delivery": "Test whether messages arrive: four types of them, each with a share that must be delivered.",
     "ordering": "Test whether messages arrive in order, with one pattern of sending after another.",
     "acks": "Test acknowledgements: messages are lost, delayed and left unanswered on purpose, and must be sent again.",

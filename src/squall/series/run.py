@@ -12,7 +12,7 @@ step, so a series that was killed still has a result.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final, Generic, TypeVar
@@ -106,9 +106,9 @@ async def run_steps(
         SquallError: it could not start; no step is started if this machine is too small for one of them.
     """
     target, switch = Target(base, bundled), switch or StopSwitch()
-    steps = _planned(series, target, planned)
-    account = _Progress(series, steps, switch, out)
-    for number, step in enumerate(steps, 1):
+    series = series.fitted(target)
+    account = _Progress(series, _planned(series, target, planned), target, switch, out)
+    for number, step in enumerate(account.steps(), 1):
         if not series.is_one_run:
             write_result(series, account.result())
             if number > 1:
@@ -157,9 +157,14 @@ class _Progress(Generic[T, S, R]):
     """The results so far. Creates the folder of a series; a test of a single run uses the run folder."""
 
     def __init__(
-        self, series: Series[T, S, R], steps: Sequence[Step[T]], switch: StopSwitch, out: str | None
+        self,
+        series: Series[T, S, R],
+        steps: Sequence[Step[T]],
+        target: Target,
+        switch: StopSwitch,
+        out: str | None,
     ) -> None:
-        self._series, self._steps, self._switch = series, steps, switch
+        self._series, self._steps, self._target, self._switch = series, steps, target, switch
         self._clock = RealClock()
         self._wall_ns, self._start_ns = self._clock.wall_ns(), self._clock.monotonic_ns()
         self._results: list[S] = []
@@ -167,6 +172,14 @@ class _Progress(Generic[T, S, R]):
         self._folder = None if out is None else Path(out)
         if not series.is_one_run:
             self._folder = create_run_folder(out, series.name, self._wall_ns)
+
+    def steps(self) -> Iterator[Step[T]]:
+        """Each step, chosen once the one before it has a result."""
+        while remaining := self._remaining():
+            yield remaining[0]
+
+    def _remaining(self) -> Sequence[Step[T]]:
+        return self._series.remaining(self._steps, self._results, self._target)
 
     def folder_of(self, number: int, step: Step[T]) -> Path | None:
         """The run folder of a step; None if the run chooses its own."""
@@ -190,7 +203,7 @@ class _Progress(Generic[T, S, R]):
         """The result, with steps that have not run yet listed as left out."""
         if self._series.is_one_run:
             return self._results[0]  # type: ignore[return-value]  # that of the one run is that of the test
-        left_out = [step.name or step.key for step in self._steps[len(self._results) :]]
+        left_out = [step.name or step.key for step in self._remaining()]
         document = self._series.combine(self._results, left_out, str(self._folder))
         codes = {ExitCode(document.exit_code), *([ExitCode.INTERRUPTED] if self._switch.times else [])}
         return msgspec.structs.replace(

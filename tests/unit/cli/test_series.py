@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 import typer
 
-from squall.cli.series import SCALE, _arguments, _names_a_target, _refuse, _scale
+from squall.cli.series import SCALE, _names_a_target, _scale, arguments_of, refuse_flags
 from squall.errors import PlanError
 from squall.series.acks import AcksSeries
 from squall.series.delivery import DeliverySeries
@@ -33,10 +33,10 @@ def test_a_target_is_named_by_an_argument_a_flag_or_a_variable(world: World) -> 
 
 def test_flags_that_a_test_reads_itself_are_taken_out_and_the_others_are_left() -> None:
     given: dict[str, Any] = {"connections": ["10k"], "hold": ["30m"], "messages": [], "seed": ["4"]}
-    assert _arguments(DeliverySeries, given) == {"connections": 10_000, "duration": 1800}
+    assert arguments_of(DeliverySeries, given) == {"connections": 10_000, "duration": 1800}
     assert given == {"seed": ["4"]}
     given = {"pattern": ["burst", "rooms"], "settle": ["2s"], "messages": ["5"], "hold": None}
-    assert _arguments(OrderingSeries, given) == {
+    assert arguments_of(OrderingSeries, given) == {
         "messages_per_connection": 5,
         "tests": ["burst", "rooms"],
         "settle": 2,
@@ -46,7 +46,7 @@ def test_flags_that_a_test_reads_itself_are_taken_out_and_the_others_are_left() 
 
 def test_a_flag_can_set_a_field_of_an_argument() -> None:
     given = {"max_retries": ["2"], "drop_rate": ["5%"], "backoff": None}
-    assert _arguments(AcksSeries, given) == {
+    assert arguments_of(AcksSeries, given) == {
         "messages": {"max_retry_attempts": 2},
         "faults": {"network_drop_rate": 0.05},
     }
@@ -63,12 +63,12 @@ def test_a_value_that_is_none_is_refused_by_the_flag_s_name(
     given: dict[str, Any], flag: str, why: str
 ) -> None:
     with pytest.raises(typer.BadParameter, match=why) as refused:
-        _arguments(DeliverySeries, given)
+        arguments_of(DeliverySeries, given)
     assert refused.value.param_hint == flag
 
 
 def level(text: str) -> Any:
-    return ScalingSeries.requested("full", **_arguments(ScalingSeries, {"level": [text]})).levels[0]
+    return ScalingSeries.requested("full", **arguments_of(ScalingSeries, {"level": [text]})).levels[0]
 
 
 def test_a_level_is_connections_a_duration_and_a_latency() -> None:
@@ -84,7 +84,7 @@ def test_what_is_no_level_is_refused(text: str) -> None:
 
 
 def test_a_latency_without_a_unit_is_in_milliseconds() -> None:
-    read = [_arguments(ScalingSeries, {"growth_floor": [text]}) for text in ("5", "2.5", "5ms")]
+    read = [arguments_of(ScalingSeries, {"growth_floor": [text]}) for text in ("5", "2.5", "5ms")]
     assert read == [{"growth_floor": 5}, {"growth_floor": 2.5}, {"growth_floor": 5}]
 
 
@@ -103,5 +103,5 @@ def test_a_latency_without_a_unit_is_in_milliseconds() -> None:
 )
 def test_a_flag_that_would_do_nothing_is_refused_by_its_name(flag: str, why: str) -> None:
     with pytest.raises(typer.BadParameter, match=f"a scaling test takes none: .*{why}") as refused:
-        _refuse(ScalingSeries, {flag: ["1"], "rate": ["2/s"]})
+        refuse_flags(ScalingSeries, {flag: ["1"], "rate": ["2/s"]})
     assert refused.value.param_hint == f"--{flag.replace('_', '-')}"
