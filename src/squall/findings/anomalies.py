@@ -1,4 +1,4 @@
-"""Finds anomalies of a run: silences, slow periods, drops, slow endpoints and growth. They are not part of the verdict.
+"""Finds anomalies of a run: silences, slow periods, drops and slow endpoints. They are not part of the verdict.
 
 Each anomaly has a time and the figures that it is based on; what was not measured has none. An anomaly says what was
 observed at the client and where to look, not why: that 40 connections were lost within a second and held again after
@@ -11,9 +11,6 @@ observed at the client and where to look, not why: that 40 connections were lost
 - **Slow**: consecutive points whose p99 of response_time is above `TIMES_USUAL` times the median p99, and at least
   `FLOOR_MS` above it.
 - **Drops**: points at most `APART_S` apart in which connections ended that squall did not end.
-- **Growth**: memory, descriptors or threads of a source through the sustained phases, or through a part of them that
-  begins or ends with a fall (by `GROWTH_MIN`, as after a restart): up by at least `GROWTH_MIN` of the first tenth's
-  mean, and in a straight line (correlation of at least `STRAIGHT_MIN`).
 - **Slow endpoint**: an endpoint whose median response_time of the sustained phases is at least twice that of all others
   together, and `FLOOR_MS` above it.
 - **Slow at times**: an endpoint that is not slow as a whole, but in consecutive points of at least `SPELL_MIN_S`
@@ -32,8 +29,8 @@ from numpy.typing import NDArray
 from squall.findings.finding import Finding
 from squall.record.run import Phase
 from squall.statistics.distribution import Distribution
-from squall.statistics.formatting import clock, count, duration, megabytes, milliseconds, percent
-from squall.statistics.history import History, Source
+from squall.statistics.formatting import clock, count, duration, milliseconds
+from squall.statistics.history import History
 from squall.statistics.phases import sustained
 from squall.statistics.timeline import Floats
 from squall.units import counted
@@ -44,14 +41,8 @@ FLOOR_MS: Final = 5.0
 APART_S: Final = 3.0
 SPELL_MIN_S: Final = 3.0
 UNENDED_MIN_S: Final = 2.0
-GROWTH_MIN: Final = 0.2
-STRAIGHT_MIN: Final = 0.9
-SAMPLES_MIN: Final = 6
-"""With fewer samples, growth is not calculated."""
 EACH_MAX: Final = 5
 """The largest of each kind are reported."""
-
-_GROWING: Final = {"memory_bytes": "memory", "descriptors": "open descriptors", "threads": "threads"}
 
 
 def find_anomalies(history: History) -> list[Finding]:
@@ -61,7 +52,6 @@ def find_anomalies(history: History) -> list[Finding]:
         *_silences(history),
         *_slow(history),
         *_drops(history),
-        *_growths(history),
         *slow_places,
         *_slow_spells(history, {each.what for each in slow_places}),
     ]
@@ -175,41 +165,6 @@ def _held_again(held: Floats, planned: Floats, start: int, before: float | None)
     enough = np.minimum(before, planned[start:])
     seconds = np.flatnonzero((held[start:] >= enough) & (enough > 0))
     return start + int(seconds[0]) if len(seconds) else None
-
-
-def _growths(history: History) -> Iterator[Finding]:
-    phases, end_ns = _held(history)
-    if not phases:
-        return
-    start_s = phases[0].start_ns / 1e9
-    for source in history.sources.values():
-        for name in _GROWING:
-            yield from _growth(source, name, start_s, end_ns / 1e9)
-
-
-def _growth(source: Source, name: str, start_s: float, end_s: float) -> Iterator[Finding]:
-    at, level = source.timeline.at_s(), source.timeline.mean(name)
-    chosen = (at > start_s) & (at <= end_s) & ~np.isnan(level)
-    at, level = at[chosen], level[chosen]
-    falls = np.flatnonzero(level[1:] < (1 - GROWTH_MIN) * level[:-1]) + 1
-    for when, grown in zip(np.split(at, falls), np.split(level, falls), strict=True):
-        if len(when) < SAMPLES_MIN or not grown.std():
-            continue
-        tenth = max(1, len(when) // 10)
-        first, last = float(grown[:tenth].mean()), float(grown[-tenth:].mean())
-        if last < first * (1 + GROWTH_MIN) or float(np.corrcoef(when, grown)[0, 1]) < STRAIGHT_MIN:
-            continue
-        write = megabytes if name == "memory_bytes" else lambda value: count(round(value))
-        more = f" (by {percent(last / first - 1)})" if first else ""
-        yield Finding(
-            kind="growth",
-            start_s=float(when[0]),
-            end_s=float(when[-1]),
-            figure=last,
-            what=f"{source.name}:{name}",
-            text=f"{_GROWING[name]} of {source.name} went up in a straight line, from {write(first)} to {write(last)}{more},"
-            f" {write((last - first) / float(when[-1] - when[0]) * 60)} a minute, while the load was held",
-        )
 
 
 def _slow_places(history: History) -> Iterator[Finding]:

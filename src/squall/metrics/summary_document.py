@@ -15,6 +15,7 @@ from squall._moved import released_names
 from squall.record.counters import CONNECTIONS, MESSAGES
 from squall.record.failures import Blame, Ending, Step
 from squall.record.findings import Alert, Failover, Outage, Recovery
+from squall.record.growth import Growth
 from squall.record.reconciliation import Reconciliation
 from squall.record.resources import Role
 from squall.record.run import PhaseKind
@@ -516,6 +517,10 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         list[WorstStream], Meta(description="the 100 with the most missing, then copies and swaps")
     ] = []
     sent_badly: SentBadly = SentBadly()
+    growth: Annotated[
+        list[Growth] | None,
+        Meta(description="the trends in holds of an hour or more; empty: too short to tell"),
+    ] = None
     counters: Annotated[
         dict[str, int | None],
         Meta(description="every counter of the whole run by the name of its metric; null is not measured"),

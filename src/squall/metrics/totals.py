@@ -85,6 +85,9 @@ class Follower:
     def happened(self, event: Event) -> None:
         """Add an event that no worker reported; before the second that contains it."""
 
+    def sampled(self, sample: ResourceSample, totals: Totals) -> None:
+        """Add one sample of a watched machine."""
+
     def sections(self) -> dict[str, Any]:
         """What it adds to the summary, by key."""
         return {}
@@ -221,6 +224,8 @@ class Totals:
     def sampled(self, sample: ResourceSample) -> None:
         """Receive one sample of a watched machine."""
         self.resources.add(sample, self.phases.values())
+        for follower in self.followers:
+            follower.sampled(sample, self)
 
     def sections(self) -> dict[str, Any]:
         """What its followers add to the summary, by key."""

@@ -40,6 +40,7 @@ from squall.reports.document import (
     table_of,
 )
 from squall.reports.failovers import failovers
+from squall.reports.growth import growth_blocks
 from squall.reports.headline import headline
 from squall.reports.judged import advised, judged
 from squall.reports.machines import machines
@@ -132,7 +133,7 @@ def _stands_out(context: RunContext) -> Iterator[Block]:
         if more := context.summary.outages_more:
             yield Sentences([f"{counted(more, 'more outage is', 'more outages are')} in the record."])
     else:
-        nothing = "Nothing: no alert, outage, silence, spike of latency, drops, slow endpoint or growth."
+        nothing = "Nothing: no alert, outage, silence, spike of latency, drops or slow endpoint."
         yield Sentences([nothing], brief=False)
 
 
@@ -407,6 +408,7 @@ SECTIONS: Final[dict[str, tuple[str, str, Callable[[RunContext], Iterable[Block]
         lambda it: delivery(it.summary, it.behind.faults, running=it.running),
     ),
     "faults": ("What the faults did", "Faults", lambda it: [Sentences(fault_lines(it.summary))]),
+    "growth": ("Growth", "Growth", lambda it: growth_blocks(it.summary)),
     "errors": ("Errors and close codes", "Errors", _errors),
     "places": (
         "Entry points and nodes",

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from squall.findings.anomalies import find_anomalies
 from squall.findings.finding import Finding, finding_of, is_part_of
+from squall.findings.growth import growth_finding
 from squall.metrics.summary_document import DeliverySuccess, Summary, TroubleCount
 from squall.record.findings import Alert, Failover, Outage
 from squall.record.run import RunRecord
@@ -114,6 +115,7 @@ def findings(summary: Summary, history: History | None = None) -> list[Finding]:
     found = [finding_of(each) for each in noted if not any(is_part_of(each, fault) for fault in faults)]
     found += [finding_of(each) for each in summary.faults.recoveries]
     found += [finding_of(each) for each in summary.faults.failovers]
+    found += [growth_finding(each) for each in summary.growth or () if each.found]
     found += _kept_out(summary, history)
     if history is not None:
         found += [each for each in find_anomalies(history) if not _is_drop_of(each, faults)]

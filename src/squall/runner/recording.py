@@ -14,6 +14,7 @@ import msgspec
 from squall.errors import StoreError
 from squall.findings.alerts import AlertWatch
 from squall.findings.failover import Failovers
+from squall.findings.growth import Growths
 from squall.findings.outages import Outages, Recoveries
 from squall.findings.stability import StabilityWatch, stability_event
 from squall.live.base import LiveView
@@ -26,6 +27,7 @@ from squall.record.verdicts import Judgement, StabilityCheck
 from squall.scenario.models import Scenario, Stability
 from squall.store.writer import RunWriter
 from squall.verdict.admission import ALL_CONNECTS_FAIL, all_connects_fail
+from squall.verdict.growth_limits import growth_limits
 from squall.verdict.ramp_checks import RampChecks
 from squall.verdict.readiness import ramp_events
 from squall.verdict.thresholds import Monitor
@@ -45,6 +47,7 @@ class Recording:
         }
         unconfirmed = [each.name for each in scenario.populations if not each.exchange.confirms]
         ramp_checks = RampChecks(ramp_events) if "readiness" in scenario.threshold_sets else RampChecks()
+        limits = growth_limits((each.metric, each.threshold) for each in scenario.thresholds)
         self.totals = Totals(
             populations,
             types,
@@ -52,7 +55,7 @@ class Recording:
             unseen,
             acknowledged,
             unconfirmed,
-            followers=(Outages(), Recoveries(), Failovers(), ramp_checks),
+            followers=(Outages(), Recoveries(), Failovers(), ramp_checks, Growths(limits)),
         )
         self.phases: list[Phase] = []
         self.aborted: Judgement | None = None

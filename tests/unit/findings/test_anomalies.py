@@ -7,7 +7,6 @@ import pytest
 from made_runs import S, connections, messages, phase, second
 from squall.findings.anomalies import find_anomalies
 from squall.findings.finding import Finding
-from squall.record.resources import ResourceSample
 from squall.record.snapshots import Endpoint, Interval, WorkerSample
 from squall.statistics.history import History
 
@@ -26,31 +25,16 @@ def worker(index: int, silence_ms: int = 20, start_s: float | None = None) -> Wo
     return WorkerSample(worker=0, silence_ns=silence_ms * 1_000_000, silence_start_ns=start_ns)
 
 
-def history(changed: dict[int, Interval] | None = None, *samples: ResourceSample) -> History:
+def history(changed: dict[int, Interval] | None = None) -> History:
     made = History()
     made.begin_phase(phase(1, "hold", "sustained", 0, None))
     for index in range(HOLD_S):
         made.accept((changed or {}).get(index, quiet(index)))
-    for sample in samples:
-        made.sampled(sample)
     return made
 
 
-def memory(*levels: float | None) -> list[ResourceSample]:
-    return [
-        ResourceSample(
-            at_ns=(number + 1) * 5 * S,
-            source="target",
-            role="target",
-            memory_bytes=None if level is None else round(level),
-        )
-        for number, level in enumerate(levels)
-    ]
-
-
 def test_a_run_in_which_nothing_happened_has_no_moments() -> None:
-    flat = memory(100, 101, 100, 102, 99, 100, 101, 100, 101, 100, 102)
-    assert find_anomalies(history(None, *flat)) == []
+    assert find_anomalies(history()) == []
     assert find_anomalies(History()) == []
 
 
@@ -86,24 +70,6 @@ def test_a_restart_is_drops_until_all_are_held_again() -> None:
     lasting = {index: second(index, held=0, planned=10) for index in range(21, HOLD_S)}
     (drops,) = [each for each in find_anomalies(history({20: changed[20]} | lasting)) if each.kind == "drops"]
     assert drops.text == "10 of the 10 held connections dropped"
-
-
-def test_a_leak_is_growth_in_a_straight_line() -> None:
-    leak = [100e6 + 10e6 * number for number in range(11)]
-    (growth,) = find_anomalies(history(None, *memory(*leak)))
-    assert (growth.kind, growth.what) == ("growth", "target:memory_bytes")
-    assert growth.text == (
-        "memory of target went up in a straight line, from 100 MB to 200 MB (by 100 %), 120 MB a minute, while the load"
-        " was held"
-    )
-    assert (growth.start_s, growth.end_s) == (5, 55)
-    both = find_anomalies(history(None, *memory(*range(100, 160, 10), *range(100, 150, 10))))
-    assert [each.text.partition(", from ")[2][:14] for each in both] == ["100 B to 150 B"], (
-        "a restart in between"
-    )
-    assert find_anomalies(history(None, *memory(*leak[:5]))) == [], "five samples make no line"
-    assert find_anomalies(history(None, *memory(100, 300, 90, 310, 100, 320, 80, 330, 90, 300, 310))) == []
-    assert find_anomalies(history(None, *memory(*[None] * 11))) == []
 
 
 def test_a_slow_node_is_told_by_its_name() -> None:
