@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from squall.cluster.base import Action
     from squall.cluster.bundled.client import BundledCluster
     from squall.cluster.bundled.control import ServerStatus
+    from squall.cluster.bundled.settings import ClusterSettings
 
 cluster = typer.Typer(
     cls=Group,
@@ -39,6 +40,8 @@ _DONE: Final[dict[Action, str]] = {
     "start": "started",
     "isolate": "isolated",
     "reconnect": "reconnected",
+    "partition": "partitioned",
+    "rejoin": "rejoined",
 }
 
 Name = Annotated[
@@ -46,6 +49,28 @@ Name = Annotated[
 ]
 Nodes = Annotated[
     list[str], typer.Argument(metavar="NODE...", help="nodes or load balancers", show_default=False)
+]
+KeepsState = Annotated[
+    bool,
+    typer.Option("--state", help="keep keys and sessions in etcd, on the path /state", show_default=False),
+]
+BatchWindow = Annotated[
+    str, typer.Option(metavar="DURATION", help="how long a node collects operations for one etcd transaction")
+]
+Bugs = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--bug",
+        metavar="NAME",
+        help="a bug of nodes that keep state, such as ack-early; may be repeated",
+        show_default=False,
+    ),
+]
+BugSeed = Annotated[
+    int, typer.Option(min=0, metavar="NUMBER", help="draws the writes and sessions that a bug affects")
+]
+LogFile = Annotated[
+    Path | None, typer.Option(metavar="FILE", help="log of events to keep, as JSON lines", show_default=False)
 ]
 
 
@@ -84,13 +109,13 @@ def up(
     misses: Annotated[
         int, typer.Option(min=1, metavar="COUNT", help="missed checks in a row that take a node out")
     ] = 2,
-    log: Annotated[
-        Path | None,
-        typer.Option(metavar="FILE", help="log of events to keep, as JSON lines", show_default=False),
-    ] = None,
+    log: LogFile = None,
+    keeps_state: KeepsState = False,
+    batch_window: BatchWindow = "20ms",
+    bugs: Bugs = None,
+    bug_seed: BugSeed = 0,
 ) -> None:
     """Start a cluster. It runs in the background until `squall cluster down`."""
-    from squall.cluster.bundled.client import start
     from squall.cluster.bundled.settings import ClusterSettings
 
     state = _state(ctx)
@@ -105,12 +130,18 @@ def up(
         backup_check_interval=_seconds("--backup-check-interval", backup_check_interval),
         misses=misses,
         log=None if log is None else str(state.cwd / log),
+        state=keeps_state,
+        batch_window=_seconds("--batch-window", batch_window),
+        bugs=tuple(bugs or ()),
+        bug_seed=bug_seed,
     )
+    _run(_start(state, settings))
 
-    async def run() -> None:
-        _show(state, await (await start(settings)).status())
 
-    _run(run())
+async def _start(state: State, settings: ClusterSettings) -> None:
+    from squall.cluster.bundled.client import start
+
+    _show(state, await (await start(settings)).status())
 
 
 @_command(_WHOLE, "squall cluster status")
@@ -122,6 +153,9 @@ def status(
     ] = None,
     name: Name = "default",
     as_json: Annotated[bool, typer.Option("--json", help="print it as JSON", show_default=False)] = False,
+    peers: Annotated[
+        bool, typer.Option("--peers", help="also fail if a node is partitioned", show_default=False)
+    ] = False,
 ) -> None:
     """Show each load balancer and node: its state, its connections, and where it listens.
 
@@ -138,6 +172,8 @@ def status(
             _show(_state(ctx), servers)
         if silent := [each.name for each in servers if nodes and not each.answers]:
             raise EnvironmentFailure(f"no answer from {', '.join(silent)}")
+        if cut_off := [each.name for each in servers if peers and each.is_partitioned]:
+            raise EnvironmentFailure(f"partitioned: {', '.join(cut_off)}")
 
     _with_cluster(name, run)
 
@@ -201,6 +237,12 @@ def pause(ctx: typer.Context, nodes: Nodes, name: Name = "default") -> None:
 def isolate(ctx: typer.Context, nodes: Nodes, name: Name = "default") -> None:
     """Cut nodes off from their load balancer, as a split network does; a load balancer from all its nodes."""
     _act(ctx, "isolate", nodes, name)
+
+
+@_command(_BREAK, "squall cluster partition ws-node-1")
+def partition(ctx: typer.Context, nodes: Nodes, name: Name = "default") -> None:
+    """Cut each of these nodes off from all other nodes; clients still reach it. Needs `up --state`."""
+    _act(ctx, "partition", nodes, name)
 
 
 @_command(_BREAK, "squall cluster restart ws-node-1")
@@ -283,6 +325,7 @@ def _show(state: State, servers: tuple[ServerStatus, ...]) -> None:
     rows = [("name", "state", "connections", "address")]
     for each in servers:
         notes = [each.state, *["isolated"] * each.is_isolated, *["taken out"] * each.is_taken_out]
+        notes += ["partitioned"] if each.is_partitioned else []
         held = "" if each.connections is None else f"{each.connections:,}"
         rows.append((each.name, ", ".join(notes), held, f"ws://127.0.0.1:{each.port}/"))
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]

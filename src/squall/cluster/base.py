@@ -4,13 +4,18 @@ from __future__ import annotations
 
 from typing import Final, Literal, Protocol
 
-Action = Literal["stop", "kill", "pause", "resume", "restart", "start", "isolate", "reconnect"]
+Action = Literal[
+    "stop", "kill", "pause", "resume", "restart", "start", "isolate", "reconnect", "partition", "rejoin"
+]
+Check = Literal["check", "peer_check"]
+"""Whether a node serves, and whether it reaches the other nodes."""
 
 UNDONE_BY: Final[dict[Action, Action]] = {
     "stop": "start",
     "kill": "start",
     "pause": "resume",
     "isolate": "reconnect",
+    "partition": "rejoin",
 }
 """The action that heals a node after another one; a restart heals itself."""
 
@@ -37,8 +42,8 @@ class Cluster(Protocol):
             EnvironmentFailure: it failed or took too long; the message has the end of its output.
         """
 
-    async def is_up(self, node: str) -> bool | None:
-        """Whether a node serves; None if the cluster has no way to find out."""
+    async def is_up(self, node: str, check: Check = "check") -> bool | None:
+        """Whether a node passes a check; None if the cluster has no way to find out."""
 
-    def command(self, action: Action | Literal["check"], node: str) -> str:
+    def command(self, action: Action | Check, node: str) -> str:
         """The shell command that does the same, or finds out whether the node is up; "" if there is none."""

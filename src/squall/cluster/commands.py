@@ -11,9 +11,9 @@ import os
 import signal
 import tempfile
 from contextlib import suppress
-from typing import Final, Literal
+from typing import Final, get_args
 
-from squall.cluster.base import UNDONE_BY, Action
+from squall.cluster.base import UNDONE_BY, Action, Check
 from squall.cluster.presets import templates_of
 from squall.errors import EnvironmentFailure
 from squall.scenario.cluster import NODE, Cluster, public_command
@@ -52,7 +52,7 @@ class CommandCluster:
     @property
     def actions(self) -> frozenset[Action]:
         """What it has commands for."""
-        return frozenset(action for action in self._templates if action != "check")
+        return frozenset(action for action in get_args(Action) if action in self._templates)
 
     async def act(self, action: Action, node: str) -> None:
         """Run the command of an action.
@@ -75,9 +75,9 @@ class CommandCluster:
             hint=f"the command is {public_command(command)}",
         )
 
-    async def is_up(self, node: str) -> bool | None:
+    async def is_up(self, node: str, check: Check = "check") -> bool | None:
         """Whether the check succeeds; None if there is none, or this machine cannot run it."""
-        command = self.command("check", node)
+        command = self.command(check, node)
         if not command:
             return None
         try:
@@ -86,7 +86,7 @@ class CommandCluster:
             return None
         return code == 0
 
-    def command(self, action: Action | Literal["check"], node: str) -> str:
+    def command(self, action: Action | Check, node: str) -> str:
         """The shell command for an action or the check, secrets included; "" if there is none."""
         return self._templates.get(action, "").replace(NODE, node)
 

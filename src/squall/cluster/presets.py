@@ -5,12 +5,12 @@ A command must fail if it did nothing, and its check must fail after each of the
 
 from __future__ import annotations
 
-from typing import Final, Literal
+from typing import Final
 
-from squall.cluster.base import Action
+from squall.cluster.base import Action, Check
 from squall.scenario.cluster import DEFAULT_NAME, Cluster
 
-Templates = dict[Action | Literal["check"], str]
+Templates = dict[Action | Check, str]
 
 _OF_CONTAINER: Final = "{{and .State.Running (not .State.Paused) (gt (len .NetworkSettings.Networks) 0)}}"
 _NETWORK: Final = "\"$(docker inspect --format '{{.HostConfig.NetworkMode}}' %s)\""
@@ -75,7 +75,10 @@ PRESETS: Final[dict[str, Templates]] = {
         "restart": "squall cluster restart {node}",
         "isolate": "squall cluster isolate {node}",
         "reconnect": "squall cluster heal {node}",
+        "partition": "squall cluster partition {node}",
+        "rejoin": "squall cluster heal {node}",
         "check": "squall cluster status {node}",
+        "peer_check": "squall cluster status --peers {node}",
     },
 }
 
@@ -85,7 +88,7 @@ def templates_of(cluster: Cluster) -> Templates:
     templates = dict(PRESETS[cluster.by])
     if cluster.by == "bundled" and cluster.name != DEFAULT_NAME:
         templates = {action: f"{command} --name {cluster.name}" for action, command in templates.items()}
-    for action, command in (*cluster.commands, ("check", cluster.check)):
+    for action, command in (*cluster.commands, ("check", cluster.check), ("peer_check", cluster.peer_check)):
         if command is not None:
             templates[action] = command.get_secret_value()
     return templates

@@ -90,7 +90,13 @@ class Isolate(FaultOfNodes):
     kind: Literal["isolate"] = Field("isolate", description="the fault's name")
 
 
-NodeFault = Stop | Kill | Pause | Restart | Isolate
+class Partition(FaultOfNodes):
+    """Each of the nodes is cut off from all other nodes; clients still reach it."""
+
+    kind: Literal["partition"] = Field("partition", description="the fault's name")
+
+
+NodeFault = Stop | Kill | Pause | Restart | Isolate | Partition
 """A fault of nodes, by its kind."""
 
 _SIZES: Final[dict[str, Callable[[int], int]]] = {

@@ -14,11 +14,11 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Callable, Coroutine
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from types import TracebackType
-from typing import Any, Final, Literal, Self
+from typing import Any, Final, Self
 
 from squall.cluster import base
 from squall.cluster.bundled.client import BundledCluster
@@ -63,6 +63,14 @@ def down_since(failed: Look, done_ns: int) -> int:
     return min(done_ns, failed.ended_ns)
 
 
+def _check_of(fault: NodeFault) -> base.Check:
+    """The check that fails while a fault is on: a partitioned node still serves."""
+    return "peer_check" if fault.kind == "partition" else "check"
+
+
+_PASSES: Final[dict[base.Check, str]] = {"check": "up", "peer_check": "connected to the other nodes"}
+
+
 @dataclass(frozen=True, slots=True)
 class _Target:
     """One node of a fault, and the window in which it is broken."""
@@ -79,6 +87,11 @@ class _Target:
     def healing(self) -> base.Action:
         """What heals the node; a restart is repeated."""
         return base.UNDONE_BY.get(self.fault.kind, self.fault.kind)
+
+    @property
+    def check(self) -> base.Check:
+        """What verifies the fault and its healing."""
+        return _check_of(self.fault)
 
     @property
     def length_s(self) -> float:
@@ -132,7 +145,8 @@ class NodeFaults:
         self._cluster: base.Cluster
         self._limit_s = 0.0
         """The time limit of a command; 0 until the cluster is found."""
-        self._is_checked = False
+        self._has: dict[base.Check, bool] = {}
+        """Whether the cluster has a check."""
         self._group = asyncio.TaskGroup()
         self._tasks: list[asyncio.Task[None]] = []
         self._waits: set[asyncio.Task[bool]] = set()
@@ -167,7 +181,8 @@ class NodeFaults:
         if self._settings is None or not self._faults:
             return
         await self._open(self._settings)
-        await self._check({node for nodes in self._nodes.values() for node in nodes})
+        for fault in self._faults:
+            await self._check(fault, self._nodes[fault.label])
 
     async def add(self, fault: NodeFault, scenario: Scenario) -> None:
         """Begin a fault that the run was not planned with; `at` counts from now.
@@ -179,19 +194,20 @@ class NodeFaults:
         if not self._limit_s:
             await self._open(scenario.cluster)
         nodes = nodes_of(fault, scenario.cluster, scenario.seed)
-        await self._check(nodes)
+        await self._check(fault, nodes)
         self._nodes[fault.label] = nodes
         self._start(fault, self._now_ns(), _LONGEST_S)
 
-    async def _check(self, nodes: Iterable[str]) -> None:
+    async def _check(self, fault: NodeFault, nodes: tuple[str, ...]) -> None:
         """Whether these nodes are up, and whether there is a check. Raises `EnvironmentFailure`: one is not."""
-        nodes = sorted(nodes)
-        found = await asyncio.gather(*(self._cluster.is_up(node) for node in nodes))
-        self._is_checked = None not in found
+        check = _check_of(fault)
+        found = await asyncio.gather(*(self._cluster.is_up(node, check) for node in nodes))
+        self._has[check] = None not in found
         for node, is_up in zip(nodes, found, strict=True):
             if is_up is False:
                 raise EnvironmentFailure(
-                    f"{node} is not up, says its check", hint=f"the check is {self._shown('check', node)}"
+                    f"{node} is not {_PASSES[check]}, says its check",
+                    hint=f"the check is {self._shown(check, node)}",
                 )
 
     async def _open(self, settings: Cluster) -> None:
@@ -259,7 +275,7 @@ class NodeFaults:
             node=target.node,
             heal=self._cluster.command(target.healing, target.node),
             shown=self._shown(target.healing, target.node),
-            check=self._cluster.command("check", target.node),
+            check=self._cluster.command(target.check, target.node),
             limit_s=self._limit_s,
         )
         try:
@@ -277,7 +293,7 @@ class NodeFaults:
         """
         self._say(FAULT_ORDERED, target, f"{target} is ordered")
         latest_ns = self._now_ns() + round(2 * self._limit_s * _NS)  # for the command, and for its effect
-        looking = self._group.create_task(self._seen(target.node, up=False, until_ns=latest_ns))
+        looking = self._group.create_task(self._seen(target, up=False, until_ns=latest_ns))
         try:
             await self._cluster.act(target.fault.kind, target.node)
             at_ns = self._now_ns()
@@ -285,12 +301,12 @@ class NodeFaults:
             seen_ns = None if seen is None else down_since(seen, at_ns)
         finally:
             looking.cancel()
-        if seen_ns is None and self._is_checked and not target.is_restart:
+        if seen_ns is None and self._has[target.check] and not target.is_restart:
             # The run may have ended meanwhile, and with it the looking.
-            if await self._is_up(target.node):
+            if await self._is_up(target):
                 raise EnvironmentFailure(
-                    f"{target}: the command succeeded, but its check says that the node is still up",
-                    hint=f"the check is {self._shown('check', target.node)}",
+                    f"{target}: the command succeeded, but its check says that the node is still {_PASSES[target.check]}",
+                    hint=f"the check is {self._shown(target.check, target.node)}",
                 )
             seen_ns = at_ns
         is_first = target.fault.label not in self._down
@@ -309,7 +325,7 @@ class NodeFaults:
         """Wait for the end of the fault; true, and earlier, if the node comes back by itself."""
         if target.is_restart:
             return False
-        looks = self._seen(target.node, up=True, until_ns=target.until_ns, every_s=_GLANCE_S)
+        looks = self._seen(target, up=True, until_ns=target.until_ns, every_s=_GLANCE_S)
         looking = self._group.create_task(looks)
         waiting = self._group.create_task(self._until(target.until_ns))
         try:
@@ -331,7 +347,7 @@ class NodeFaults:
             self._say("healing_ordered", target, f"{target}: healing is ordered")
             problem = await self._undo(target)
             if not problem and not is_back and not await self._returns(target):
-                problem = "its check says that it is not up"
+                problem = f"its check says that it is not {_PASSES[target.check]}"
             if problem:
                 self._left[node] = self._shown(target.healing, node)
                 text = self._mask(f"{node} is NOT healed: {problem}")
@@ -350,7 +366,7 @@ class NodeFaults:
             try:
                 await self._cluster.act(target.healing, target.node)
             except EnvironmentFailure as error:
-                if await self._is_up(target.node):
+                if await self._is_up(target):
                     return ""  # what fails may have nothing left to do
                 if self._now_ns() >= latest_ns or self._is_killed():
                     return error.message
@@ -361,8 +377,8 @@ class NodeFaults:
     async def _returns(self, target: _Target) -> bool:
         """Wait for a limited time until the node is up; without a check it is."""
         latest_ns = self._now_ns() + round(self._limit_s * _NS)
-        seen = await self._seen(target.node, up=True, until_ns=latest_ns, after_end=True)
-        if seen is None and self._is_checked:
+        seen = await self._seen(target, up=True, until_ns=latest_ns, after_end=True)
+        if seen is None and self._has[target.check]:
             return False
         self._back(target, None if seen is None else seen.ended_ns)
         return True
@@ -378,13 +394,13 @@ class NodeFaults:
         )
 
     async def _seen(
-        self, node: str, *, up: bool, until_ns: int, every_s: float = _LOOK_S, after_end: bool = False
+        self, target: _Target, *, up: bool, until_ns: int, every_s: float = _LOOK_S, after_end: bool = False
     ) -> Look | None:
         """The first check that says that the node is up, or down; None if none does in time."""
         other_ns = 0
-        while self._is_checked:
+        while self._has[target.check]:
             asked_ns = self._now_ns()
-            found = await self._is_up(node)
+            found = await self._is_up(target)
             if found is up:
                 return Look(asked_ns, self._now_ns(), other_ns)
             if found is not None:
@@ -400,10 +416,10 @@ class NodeFaults:
                 break
         return None
 
-    async def _is_up(self, node: str) -> bool | None:
+    async def _is_up(self, target: _Target) -> bool | None:
         """What the check says; None if it cannot be asked at the moment."""
         try:
-            return await self._cluster.is_up(node)
+            return await self._cluster.is_up(target.node, target.check)
         except EnvironmentFailure:
             return None
 
@@ -420,7 +436,7 @@ class NodeFaults:
             waiting.cancel()
         return not waiting.cancelled() and waiting.result()
 
-    def _shown(self, action: base.Action | Literal["check"], node: str) -> str:
+    def _shown(self, action: base.Action | base.Check, node: str) -> str:
         """A command without its secrets."""
         return self._mask(public_command(self._cluster.command(action, node)))
 

@@ -62,6 +62,12 @@ class Commands(Model):
     reconnect: Command = Field(
         None, min_length=1, description="connect it to the network again; heals isolate"
     )
+    partition: Command = Field(
+        None, min_length=1, description="cut it off from the other nodes, but not from its clients"
+    )
+    rejoin: Command = Field(
+        None, min_length=1, description="connect it to the other nodes again; heals partition"
+    )
 
     @field_serializer("*", when_used="json")
     def _without_secrets(self, command: SecretStr | None) -> str | None:
@@ -90,6 +96,11 @@ class Cluster(Model):
         min_length=1,
         description="a shell command that succeeds while `{node}` is up; by default that of `by`",
     )
+    peer_check: Command = Field(
+        None,
+        min_length=1,
+        description="a shell command that succeeds while `{node}` reaches the other nodes; verifies a partition",
+    )
     commands: Commands = Field(
         Commands(), validate_default=True, description="commands of your own, which may contain pipes"
     )
@@ -113,7 +124,7 @@ class Cluster(Model):
         report(_name_mistakes(names, info.data.get("nodes", ())))
         return names
 
-    @field_validator("commands", "check")
+    @field_validator("commands", "check", "peer_check")
     @classmethod
     def _name_the_node(
         cls, given: Commands | SecretStr | None, info: ValidationInfo
@@ -127,7 +138,7 @@ class Cluster(Model):
         )
         return given
 
-    @field_serializer("check", when_used="json")
+    @field_serializer("check", "peer_check", when_used="json")
     def _without_secrets(self, command: SecretStr | None) -> str | None:
         return None if command is None else public_command(command.get_secret_value())
 
@@ -156,7 +167,7 @@ def public_command(text: str) -> str:
 
 def command_secrets(cluster: Cluster) -> Iterator[str]:
     """What `public_command` masks in the commands of a cluster."""
-    for _, command in (*cluster.commands, ("check", cluster.check)):
+    for _, command in (*cluster.commands, ("check", cluster.check), ("peer_check", cluster.peer_check)):
         for pattern in _SECRETS:
             for match in pattern.finditer("" if command is None else command.get_secret_value()):
                 if _shown(match["value"]) == MASK:

@@ -10,10 +10,12 @@ import argparse
 import re
 import sys
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final, NoReturn
 
 from squall.errors import ExitCode, SquallError
+from squall.testserver import state_bugs
 from squall.testserver.bugs import Bug, parse_bug
 from squall.testserver.service import ServiceSettings, serve
 
@@ -98,7 +100,16 @@ def _parser() -> argparse.ArgumentParser:
         help="connections a process closes per second when it stops",
     )
     add("--stdin-lifeline", action="store_true", help="end when standard input reaches its end")
+    _add_state_options(command)
     return parser
+
+
+def _add_state_options(command: argparse.ArgumentParser) -> None:
+    """Options for the nodes of the bundled cluster only; `squall cluster up` documents them."""
+    add = partial(command.add_argument, help=argparse.SUPPRESS)
+    add("--etcd-port", type=_whole_number(1, _PORT_MAX))
+    add("--batch-window", type=float, default=argparse.SUPPRESS)
+    add("--state-bug", dest="state_bugs", choices=state_bugs.NAMES, action="append", default=[])
 
 
 def _bug(text: str) -> Bug:

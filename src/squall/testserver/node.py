@@ -22,13 +22,15 @@ import uvloop
 from picows import WSListener, WSUpgradeRequest, WSUpgradeResponse, WSUpgradeResponseWithListener
 
 from squall.errors import EnvironmentFailure
-from squall.testserver import health
+from squall.testserver import health, state
+from squall.testserver.behaviours import counted_sender
 from squall.testserver.bugs import BugTrigger, find
 from squall.testserver.connection import Connection
 from squall.testserver.counters import NOT_MEASURED, CounterBoard, CounterRow, Tally
 from squall.testserver.draining import go_away
 from squall.testserver.paths import Paths
 from squall.testserver.requests import ListeningSocket, Server, listen_for_requests
+from squall.testserver.state_bugs import StateBugs
 from squall.testserver.wire_log import WireLog
 
 if TYPE_CHECKING:
@@ -108,8 +110,23 @@ class _Node:
         self._held: set[Connection] = set()
         self._row = setup.board.row(setup.index)
         self._node_header = {health.NODE_HEADER: setup.name}
+        self._state: state.StateStore | None = None
 
     async def serve(self) -> None:
+        settings = self._setup.settings
+        if settings.etcd_port is None:
+            await self._serve()
+            return
+        bugs, send = StateBugs(settings.state_bugs, settings.bug_seed), counted_sender(self._tally)
+        self._state = state.StateStore(
+            self._setup.name, settings.etcd_port, settings.batch_window, bugs, send
+        )
+        async with asyncio.TaskGroup() as tasks:
+            storing = tasks.create_task(self._state.run())
+            await self._serve()
+            storing.cancel()
+
+    async def _serve(self) -> None:
         self._loop = asyncio.get_running_loop()
         self._paths = Paths(self._tally, self._triggers, self._loop, self._setup.settings.bug_seed)
         self._loop.set_exception_handler(self._on_loop_error)
@@ -144,6 +161,8 @@ class _Node:
             behaviour = self._paths.behaviour(path, query)
         except ValueError as error:
             return health.refusal(self._setup.name, HTTPStatus.BAD_REQUEST, str(error))
+        if path == state.PATH and self._state is not None:
+            behaviour = self._state
         log = None if self._log is None else self._log.connection(path)
         listener: WSListener = Connection(self._loop, behaviour, self._tally, self._held, log)
         offered = request.headers.get("Sec-WebSocket-Protocol", "").partition(",")[0].strip()
@@ -157,7 +176,9 @@ class _Node:
         """Answer a plain request."""
         name = self._setup.name
         self._row.publish(self._tally)
-        if path == b"/healthz":
+        if path == b"/readyz" and self._state is not None and not self._state.is_healthy:
+            return health.refusal(name, HTTPStatus.SERVICE_UNAVAILABLE, "No quorum.")
+        if path in (b"/healthz", b"/readyz"):
             return health.node_health(name, self._setup.board.figures()[self._setup.index])
         if path == b"/metrics":
             return health.metrics_text(name, self._setup.board.figures())

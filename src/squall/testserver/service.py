@@ -60,6 +60,10 @@ class ServiceSettings:
     wire_log: Path | None = None
     drain_rate: int | None = None
     """How many connections a process closes per second when it stops; None: all at once."""
+    etcd_port: int | None = None
+    """The client port of the etcd member on loopback that keeps the state; None: there is no path /state."""
+    batch_window: float = 0.02
+    state_bugs: Sequence[str] = ()
 
 
 def serve(settings: ServiceSettings) -> None:

@@ -121,6 +121,8 @@ def systemctl(state: dict[str, Any], given: list[str]) -> str:
 
 
 def squall(state: dict[str, Any], given: list[str]) -> str:
+    if given[1:3] == ["status", "--peers"]:
+        return "connected" if state["network"] else refuse("partitioned")
     if given[0] != "cluster" or given[2:] != [NODE]:
         refuse(f"squall: the cluster has no node {given[-1]}")
     changes = {
@@ -129,6 +131,7 @@ def squall(state: dict[str, Any], given: list[str]) -> str:
         "restart": {"running": True},
         "pause": {"frozen": True},
         "isolate": {"network": False},
+        "partition": {"network": False},
         "heal": UP,
     }
     if given[1] == "status":

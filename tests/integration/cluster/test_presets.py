@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from squall.cluster.base import UNDONE_BY, Action
+from squall.cluster.base import UNDONE_BY, Action, Check
 from squall.cluster.commands import CommandCluster
 from squall.cluster.presets import PRESETS
 from squall.errors import EnvironmentFailure
@@ -39,11 +39,12 @@ def cluster(by: str, node: str = "chat-1") -> CommandCluster:
 def test_a_node_is_down_after_the_fault_and_up_after_healing(by: str, action: Action) -> None:
     async def tried() -> list[bool | None]:
         nodes = cluster(by)
-        before = await nodes.is_up("chat-1")
+        check: Check = "peer_check" if action == "partition" else "check"
+        before = await nodes.is_up("chat-1", check)
         await nodes.act(action, "chat-1")
-        broken = await nodes.is_up("chat-1")
+        broken = await nodes.is_up("chat-1", check)
         await nodes.act(UNDONE_BY[action], "chat-1")
-        return [before, broken, await nodes.is_up("chat-1")]
+        return [before, broken, await nodes.is_up("chat-1", check)]
 
     assert asyncio.run(tried()) == [True, False, True]
 

@@ -11,17 +11,18 @@ import asyncio
 import sys
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
-from typing import Final, Literal, get_args
+from typing import Final, get_args
 
 import msgspec
 
 from squall.child import Child
-from squall.cluster.base import Action
+from squall.cluster.base import Action, Check
 from squall.cluster.bundled.control import Answer, Request, ServerStatus, ask
-from squall.cluster.bundled.settings import DEFAULT_NAME, ClusterSettings, folder_of
+from squall.cluster.bundled.settings import DEFAULT_NAME, ClusterSettings, folder_of, no_member
 from squall.errors import EnvironmentFailure, PlanError
 
-_HEALS: Final = frozenset[Action]({"resume", "start", "reconnect"})
+_CHECKS: Final = {"check": "status", "peer_check": "status --peers"}
+_HEALS: Final = frozenset[Action]({"resume", "start", "reconnect", "rejoin"})
 
 
 class BundledCluster:
@@ -37,6 +38,8 @@ class BundledCluster:
         self.load_balancers = tuple(each.name for each in answer.servers if not each.behind)
         self.urls = tuple(f"ws://127.0.0.1:{each.port}/" for each in answer.servers if not each.behind)
         """Its entry points, one for each load balancer, the primary first."""
+        self.node_urls = {each.name: f"ws://127.0.0.1:{each.port}/" for each in answer.servers if each.behind}
+        """The address of each node, without a load balancer."""
 
     @classmethod
     async def found(cls, name: str = DEFAULT_NAME) -> BundledCluster:
@@ -67,9 +70,14 @@ class BundledCluster:
         await asyncio.gather(*(self.act(action, name) for name, action in needed))
         return needed
 
-    async def is_up(self, node: str) -> bool:
-        """Whether a node, or a load balancer, can be reached and answers. Raises like `act`."""
-        return (await self.status(node))[0].answers
+    async def is_up(self, node: str, check: Check = "check") -> bool:
+        """Whether a node or load balancer answers; for `peer_check`, whether it is not partitioned. Raises like `act`."""
+        (server,) = await self.status(node)
+        if check == "check":
+            return server.answers
+        if server.is_partitioned is None:
+            raise no_member(node)
+        return not server.is_partitioned
 
     async def status(self, *servers: str) -> tuple[ServerStatus, ...]:
         """How these load balancers and nodes are, or all. Raises like `act`."""
@@ -82,9 +90,9 @@ class BundledCluster:
         """End it; returns when no process and no port of it is left."""
         await ask(folder_of(self.name), Request(what="down"))
 
-    def command(self, action: Action | Literal["check"], node: str) -> str:
+    def command(self, action: Action | Check, node: str) -> str:
         """The shell command that does the same."""
-        verb = "status" if action == "check" else "heal" if action in _HEALS else action
+        verb = "heal" if action in _HEALS else _CHECKS.get(action, action)
         return f"squall cluster {verb} {node}" + ("" if self.name == DEFAULT_NAME else f" --name {self.name}")
 
 
@@ -123,6 +131,8 @@ def _healing(server: ServerStatus) -> Iterator[Action]:
         yield "start"
     if server.is_isolated:
         yield "reconnect"
+    if server.is_partitioned:
+        yield "rejoin"
 
 
 def _supervisor(settings: ClusterSettings) -> Child:

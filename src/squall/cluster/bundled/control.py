@@ -39,6 +39,8 @@ class ServerStatus(msgspec.Struct, frozen=True, kw_only=True):
     is_isolated: bool = False
     is_taken_out: bool = False
     """Whether the load balancer sends it no new connections."""
+    is_partitioned: bool | None = None
+    """Whether its etcd member is cut off from the others; None if it has no member."""
 
 
 class Answer(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

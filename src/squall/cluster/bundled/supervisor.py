@@ -17,10 +17,11 @@ from squall.cluster.bundled.health_checks import HealthChecks
 from squall.cluster.bundled.http_probe import ask
 from squall.cluster.bundled.links import Links
 from squall.cluster.bundled.load_balancer import LoadBalancer
+from squall.cluster.bundled.members import Members
 from squall.cluster.bundled.nginx import find_nginx
 from squall.cluster.bundled.ports import ReservedPorts
 from squall.cluster.bundled.server import Server
-from squall.cluster.bundled.settings import ClusterSettings
+from squall.cluster.bundled.settings import ClusterSettings, no_member
 from squall.errors import EnvironmentFailure, PlanError, SquallError
 
 _END_TIMEOUT_S: Final = 5.0
@@ -38,7 +39,7 @@ class Supervisor:
         on_failure: called when the cluster cannot continue.
 
     Raises:
-        EnvironmentFailure: there is no nginx, or a port is taken.
+        EnvironmentFailure: there is no nginx or no etcd, or a port is taken.
     """
 
     def __init__(
@@ -60,10 +61,13 @@ class Supervisor:
         self._port_pairs: dict[str, list[tuple[int, int]]] = {}
         self._checks: list[HealthChecks] = []
         self._checking: list[asyncio.Task[None]] = []
-        self._add_group("primary", "ws-node", settings.nodes, settings.port, settings.check_interval)
+        self._members = Members(
+            settings.primary_nodes if settings.state else (), self._ports, folder, tasks, log
+        )
+        self._add_group("primary", settings.primary_nodes, settings.port, settings.check_interval)
         if settings.backup_nodes:
-            size, port = settings.backup_nodes, settings.backup_port
-            self._add_group("backup", "ws-backup", size, port, settings.backup_check_interval)
+            names = [f"ws-backup-{number}" for number in range(1, settings.backup_nodes + 1)]
+            self._add_group("backup", names, settings.backup_port, settings.backup_check_interval)
         self._links = Links(self._port_pairs, folder / "relays.log", tasks, on_failure)
 
     async def start(self) -> None:
@@ -72,6 +76,7 @@ class Supervisor:
         Raises:
             EnvironmentFailure: a program doesn't start.
         """
+        await self._members.start()
         await asyncio.gather(self._links.start(), *(node.start() for node in self._nodes.values()))
         await asyncio.gather(*(each.start() for each in self._load_balancers.values()))
         self._checking += [self._tasks.create_task(each.run()) for each in self._checks]
@@ -84,7 +89,9 @@ class Supervisor:
             check.cancel()
         with suppress(TimeoutError):
             async with asyncio.timeout(_END_TIMEOUT_S):
-                await asyncio.gather(self._links.end(), *(each.end() for each in self._servers.values()))
+                await asyncio.gather(
+                    self._links.end(), self._members.end(), *(each.end() for each in self._servers.values())
+                )
         self._ports.release()
 
     async def act(self, action: Action, name: str) -> None:
@@ -114,12 +121,12 @@ class Supervisor:
     def _servers(self) -> dict[str, Server]:
         return {**self._load_balancers, **self._nodes}
 
-    def _add_group(self, which: str, prefix: str, size: int, port: int, check_interval_s: float) -> None:
+    def _add_group(self, which: str, nodes: Sequence[str], port: int, check_interval_s: float) -> None:
         """Prepare a load balancer with its nodes, their links and health checks."""
         name = f"nginx-lb-{which}"
         port = self._ports.take(port)
         to_nodes, to_health = {}, {}
-        for node in (f"{prefix}-{number}" for number in range(1, size + 1)):
+        for node in nodes:
             self._port_pairs[node] = [(self._ports.take(), to) for to in self._add_node(node)]
             to_nodes[node], to_health[node] = (link_port for link_port, _ in self._port_pairs[node])
         folder = self._folder / name
@@ -134,6 +141,14 @@ class Supervisor:
         port, health_port = self._ports.take(), self._ports.take()
         command = [sys.executable, "-m", "squall.testserver", "serve", f"--name={name}", f"--port={port}"]
         command += [f"--health-port={health_port}", f"--drain-rate={self._settings.drain_rate}"]
+        if etcd_ports := list(self._members.client_ports.values()):
+            # Backup nodes share the members of the primary ones.
+            command += [f"--etcd-port={etcd_ports[len(self._nodes) % len(etcd_ports)]}"]
+            command += [
+                f"--batch-window={self._settings.batch_window}",
+                f"--bug-seed={self._settings.bug_seed}",
+            ]
+            command += [f"--state-bug={bug}" for bug in self._settings.bugs]
         output = self._folder / f"{name}.log"
         health = (health_port, "/healthz")
         self._nodes[name] = Server(name, command, health, output, self._tasks, self._log)
@@ -164,6 +179,7 @@ class Supervisor:
             answers=health is not None,
             is_isolated=is_isolated,
             is_taken_out=server.name in balancer.taken_out,
+            is_partitioned=self._members.is_partitioned(server.name),
         )
 
     def _linked_nodes(self, server: Server) -> Sequence[str]:
@@ -175,6 +191,10 @@ class Supervisor:
 
     def _check_possible(self, action: Action, server: Server) -> None:
         """Refuse to break a server that is already broken. Healing one that is already healed is allowed."""
+        if action == "partition" and server.name not in self._members.client_ports:
+            raise no_member(server.name)
+        if action == "partition" and self._members.is_partitioned(server.name):
+            raise EnvironmentFailure(f"{server.name} is partitioned already")
         if action == "isolate" and self._is_isolated(server):
             raise EnvironmentFailure(f"{server.name} is isolated already")
         if (action in _NEEDS_UP and server.state != "up") or (action == "kill" and server.pid is None):
@@ -198,7 +218,10 @@ class Supervisor:
                 server.pause()
             case "resume":
                 server.resume()
-            case "isolate":
-                await asyncio.gather(*(self._links.cut(node) for node in self._linked_nodes(server)))
-            case "reconnect":
-                await asyncio.gather(*(self._links.join(node) for node in self._linked_nodes(server)))
+            case "partition":
+                self._members.partition(server.name)
+            case "rejoin":
+                self._members.rejoin(server.name)
+            case "isolate" | "reconnect":
+                change = self._links.cut if action == "isolate" else self._links.join
+                await asyncio.gather(*map(change, self._linked_nodes(server)))
