@@ -21,6 +21,7 @@ from typing import Final
 from benchmarks import (
     acks,
     capacity,
+    checking,
     cost,
     delivery_rate,
     lag,
@@ -76,6 +77,7 @@ BENCHES: Final = {
     "delivery-rate": Bench(delivery_rate.highest_valid, 400),
     "watching": Bench(watching.at_ten_thousand_connections, 60),
     "watched-hour": Bench(watched_hour.an_hour_later, 120),
+    "checking": Bench(checking.of_a_minute, 40),
     "report": Bench(report.of_an_hour, 60),
 }
 

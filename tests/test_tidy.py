@@ -49,6 +49,7 @@ ALLOWED_CALLS = {
 
 PURE_PACKAGES = (
     "charts",
+    "consistency",
     "delivery",
     "findings",
     "metrics",

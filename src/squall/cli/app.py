@@ -231,6 +231,36 @@ def report(
     report_run(_state(ctx), root, run, out)
 
 
+@_command(_AFTER, "squall check history.jsonl")
+def check(
+    ctx: typer.Context,
+    run: Annotated[
+        str,
+        typer.Argument(
+            metavar="RUN",
+            help="a history file (JSON lines), a run's folder, the beginning of its name, or last",
+        ),
+    ] = "last",
+    root: Root = Path("runs"),
+    budget: Annotated[
+        int | None,
+        typer.Option(
+            min=1,
+            metavar="STEPS",
+            help="limit of the search, for keys with repeated values; by default 50000000",
+            show_default=False,
+        ),
+    ] = None,
+    as_json: Annotated[
+        bool, typer.Option("--json", help="print the results as JSON", show_default=False)
+    ] = False,
+) -> None:
+    """Check a history of reads and writes: linearizability, lost writes, stale reads, split brain."""
+    from squall.cli.check import check_histories
+
+    raise typer.Exit(check_histories(_state(ctx), root, run, budget=budget, as_json=as_json))
+
+
 _SERVE: Final = """
     --host IP | | 127.0.0.1 | address to listen on
     --port PORT | | 0 | port of the service; 0 takes a free one

@@ -48,7 +48,7 @@ def show_run(state: State, root: Path, text: str, *, as_json: bool) -> None:
     Raises:
         StoreError: the run or test does not exist, or cannot be read.
     """
-    folder = _folder(state, root, text)
+    folder = find_folder(state, root, text)
     series = series_in(folder)
     if _is_run(folder) or series is None:
         record = open_run(folder)
@@ -72,7 +72,7 @@ def report_run(state: State, root: Path, text: str, out: Path | None) -> None:
     Raises:
         StoreError: the run or test does not exist or cannot be read, or the report cannot be written.
     """
-    folder = _folder(state, root, text)
+    folder = find_folder(state, root, text)
     series = series_in(folder)
     if _is_run(folder) or series is None:
         record = open_run(folder)
@@ -98,7 +98,7 @@ def _listed(root: Path) -> list[RunEntry]:
     return sorted(entries, key=lambda entry: (entry.started_wall_ns, entry.path), reverse=True)
 
 
-def _folder(state: State, root: Path, text: str) -> Path:
+def find_folder(state: State, root: Path, text: str) -> Path:
     """The folder of a run or a test, given as its path or as the beginning of its name."""
     here = state.cwd / text
     return here if here.exists() and text != "last" else find_run(_listed(state.cwd / root), root, text)
