@@ -61,6 +61,8 @@ class Load:
     progress: str = "none"
     watched_port: int | None = None
     web_port: int | None = None
+    script: Path | None = None
+    """A file with a user class."""
     exchange: str = "echo"
     exchange_settings: tuple[tuple[str, str], ...] = ()
     """Settings of it, by name."""
@@ -74,7 +76,8 @@ class Load:
         ramp = ["--ramp", "linear", "--ramp-up", f"{self.ramp_up_s:g}s"] if self.ramp_up_s else _AT_ONCE
         given = ["--target", url, "-c", str(self.connections), *ramp, "-d", f"{self.hold_s:g}s"]
         given += ["--ramp-down", f"{self.ramp_down_s:g}s", "--rate", f"{self.rate_hz:g}/s"]
-        given += ["--payload", self.payload, "--pacing-window", f"{self.window_ms:g}ms"]
+        given += ["--payload", self.payload] if self.script is None else [os.path.relpath(self.script)]
+        given += ["--pacing-window", f"{self.window_ms:g}ms"]
         if self.exchange != "echo":
             given += ["--exchange", self.exchange]
         for number in range(self.types if self.types > 1 else 0):

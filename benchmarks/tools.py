@@ -88,8 +88,16 @@ INSTALL_MAX_S: Final = 180
 
 def others(lab: Lab) -> Part:
     """A row for each tool, measured or not."""
-    tools = (("k6", _k6, MANY), ("Locust", _locust, LOCUST_USERS), ("tcpkali", _tcpkali, MANY))
-    rows = [_row(lab, name, command, connections) for name, command, connections in tools]
+    tools = (("k6", _k6, MANY), ("Locust", locust_command, LOCUST_USERS), ("tcpkali", _tcpkali, MANY))
+    rows = [
+        tool_row(
+            lab,
+            f"CPU per echoed message, {connections:,} connections × 1 msg/s, {name}",
+            command,
+            connections,
+        )
+        for name, command, connections in tools
+    ]
     return Part(
         rows=rows,
         notes=[
@@ -101,8 +109,8 @@ def others(lab: Lab) -> Part:
     )
 
 
-def _row(lab: Lab, name: str, command: Callable[[Lab, Service], list[str]], connections: int) -> Row:
-    what = f"CPU per echoed message, {connections:,} connections × 1 msg/s, {name}"
+def tool_row(lab: Lab, what: str, command: Callable[[Lab, Service], list[str]], connections: int) -> Row:
+    """The CPU and memory of a tool, once it has all its connections."""
     try:
         with bundled_service() as service, _running(lab, command(lab, service)) as tool:
             _wait_for_all(service, tool, connections)
@@ -136,11 +144,14 @@ def _k6(lab: Lab, service: Service) -> list[str]:
     return [_installed("k6"), "run", "--quiet", "--no-usage-report", "--address", "", str(script)]
 
 
-def _locust(lab: Lab, service: Service) -> list[str]:
+def locust_command(
+    lab: Lab, service: Service, script: str = LOCUST_FILE, users: int = LOCUST_USERS
+) -> list[str]:
+    """The command that runs a locustfile."""
     command = _installed(os.environ["BENCH_LOCUST"]) if "BENCH_LOCUST" in os.environ else _own_locust(lab)
     file = lab.fresh("locustfile.py")
-    file.write_text(LOCUST_FILE.format(url=service.url, payload=128))
-    options = ["-f", str(file), "--headless", "--users", str(LOCUST_USERS), "--spawn-rate", "200"]
+    file.write_text(script.format(url=service.url, payload=128))
+    options = ["-f", str(file), "--headless", "--users", str(users), "--spawn-rate", "200"]
     return [command, *options, "--run-time", f"{RUN_S}s", "--only-summary"]
 
 

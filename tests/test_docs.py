@@ -119,7 +119,7 @@ def test_python_examples_compile(text: str) -> None:
 def test_yaml_examples_are_scenarios(text: str, tmp_path: Path) -> None:
     file = tmp_path / "example.yaml"
     file.write_text(text)
-    for name in re.findall(r"[\w-]+\.(?:pem|key|csv)", text):
+    for name in re.findall(r"[\w-]+\.(?:pem|key|csv|py)", text):
         there = ROOT / "examples" / name
         (tmp_path / name).write_text(there.read_text() if there.exists() else "")
     load_scenario(file, overrides={} if "target:" in text else ANYWHERE)

@@ -30,6 +30,7 @@ BANNED_CALLS = {
     "print": "only the command line prints; return text, or pass a stream in",
 }
 BANNED_IMPORTS = {"random": "not replayable from the run's seed; use squall.seeds"}
+ALLOWED_IMPORTS = {("users/user.py", "random"): "User.random is seeded from the run's seed"}
 
 ALLOWED_CALLS = {
     ("clock.py", "time.time_ns"): "the one real clock",
@@ -43,6 +44,10 @@ ALLOWED_CALLS = {
         "fleet/process.py",
         "os._exit",
     ): "thousands of sessions are freed by the system at once, by Python one by one",
+    (
+        "users/tasks.py",
+        "asyncio.create_task",
+    ): "each is kept, its error is reported, and it ends with its connection",
     ("testserver/service.py", "os._exit"): "a forked node must not run what its parent has still to do",
 }
 """Each with its reason. An entry that is no longer needed fails the test."""
@@ -168,7 +173,7 @@ def test_banned_calls_and_imports() -> None:
         found |= {
             f"{named(path)}: import {name}": BANNED_IMPORTS[name]
             for name in imported(tree)
-            if name in BANNED_IMPORTS
+            if name in BANNED_IMPORTS and (named(path), name) not in ALLOWED_IMPORTS
         }
     assert found == {}
     assert set(ALLOWED_CALLS) - used == set(), "no longer needed: take it out of the exceptions"

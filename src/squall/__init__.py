@@ -17,8 +17,21 @@ if TYPE_CHECKING:
     from squall.runner.performance_monitor import PerformanceMonitor
     from squall.scenario.loader import load_scenario
     from squall.scenario.models import Scenario
+    from squall.users.failures import ActionFailed, NoReply, WrongReply
+    from squall.users.user import User
 
-__all__ = ["ConnectionManager", "LoadTester", "PerformanceMonitor", "RunRecord", "Scenario", "load_scenario"]
+__all__ = [
+    "ActionFailed",
+    "ConnectionManager",
+    "LoadTester",
+    "NoReply",
+    "PerformanceMonitor",
+    "RunRecord",
+    "Scenario",
+    "User",
+    "WrongReply",
+    "load_scenario",
+]
 
 _native.install()
 _moved.install()
@@ -26,11 +39,15 @@ _moved.install()
 __getattr__ = _moved.on_first_use(
     __name__,
     {
+        "ActionFailed": "squall.users.failures",
         "ConnectionManager": "squall.runner.connections",
         "LoadTester": "squall.api",
+        "NoReply": "squall.users.failures",
         "PerformanceMonitor": "squall.runner.performance_monitor",
         "RunRecord": "squall.record.run",
         "Scenario": "squall.scenario.models",
+        "User": "squall.users.user",
+        "WrongReply": "squall.users.failures",
         "load_scenario": "squall.scenario.loader",
     },
 )

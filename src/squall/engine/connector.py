@@ -11,7 +11,7 @@ import os
 import socket
 import ssl
 from base64 import b64encode
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, TypeVar
 from urllib.parse import urlsplit
@@ -110,6 +110,8 @@ class Attempt:
     node: str = ""
     subprotocol: str = ""
     """The sub-protocol that the server chose."""
+    prepare: Callable[[Attempt], Awaitable[None]] | None = None
+    """Runs first and is not timed: a user sets `resource` and `headers` there."""
 
     @property
     def subprotocols(self) -> set[str]:
@@ -163,6 +165,8 @@ class Connector:
         Raises:
             ConnectFailed: with the reason; nothing is left open.
         """
+        if attempt.prepare is not None:
+            await attempt.prepare(attempt)
         host, port = attempt.via or (attempt.entry.host, attempt.entry.port)
         sock = await self._connect_any(attempt, await self._resolve(host, port))
         self.there += 1

@@ -331,6 +331,9 @@ class Coordinator:
 
     def _without_secrets(self, snapshot: Snapshot) -> Snapshot:
         """A report with the texts of services masked: they may quote secrets that they were sent."""
+        if snapshot.users is not None and snapshot.users.problems:
+            problems = [replace(each, text=self._mask(each.text)) for each in snapshot.users.problems]
+            snapshot = replace(snapshot, users=replace(snapshot.users, problems=problems))
         if not any(cell.explanations for cell in snapshot.connections):
             return snapshot
         connections = []

@@ -35,6 +35,7 @@ from squall.record.snapshots import (
     SparseHistogram,
     WorkerSample,
 )
+from squall.record.users import FIRST_NAMED_TYPE, UserReport
 from squall.statistics.buckets import BUCKETS
 from squall.statistics.histogram import add_each, encode
 
@@ -64,6 +65,7 @@ class Merger:
         self._made = -1
         self._tables: dict[int, list[Endpoint]] = defaultdict(list)
         self._endpoints: dict[Endpoint, int] = {}
+        self._ask_types: dict[str, int] = {}
 
     def add(self, snapshot: Snapshot) -> list[Interval]:
         """Add a report; returns the intervals that it completes, in order."""
@@ -116,13 +118,17 @@ class Merger:
         endpoints, events = self._number_endpoints(snapshots, at_ns)
         for snapshot in snapshots:
             events += snapshot.events
+        users = self._users(snapshots)
         return Interval(
             index=index,
             at_ns=at_ns,
             held=sum(self._held.values()),
             planned=sum(self._wanted.values()) if self._wanted else self._planned(at_ns),
             workers=_samples(snapshots),
-            messages=self._cells(((each.sample.worker, each.messages) for each in snapshots), MESSAGES),
+            users=users,
+            messages=self._cells(
+                ((each.sample.worker, self._messages(each)) for each in snapshots), MESSAGES
+            ),
             connections=self._cells(
                 ((each.sample.worker, each.connections) for each in snapshots), CONNECTIONS
             ),
@@ -140,6 +146,29 @@ class Merger:
                 key=lambda each: (each.at_ns, each.stream),
             ),
         )
+
+    def _users(self, snapshots: list[Snapshot]) -> UserReport[MessageCell] | None:
+        """What users reported but their asks, whose new names get the numbers of types here."""
+        reports = [each.users for each in snapshots if each.users is not None]
+        if not reports:
+            return None
+        names = sorted({name for each in reports for name, _ in each.asks} - self._ask_types.keys())
+        for name in names:
+            self._ask_types[name] = FIRST_NAMED_TYPE + len(self._ask_types)
+        actions: dict[tuple[str, int, int], list[MessageCell]] = defaultdict(list)
+        for name, cell in (action for each in reports for action in each.actions):
+            actions[name, cell.population, cell.phase].append(msgspec.structs.replace(cell, place=0))
+        return UserReport(
+            names=names,
+            actions=[(key[0], merged(actions[key], MESSAGES)) for key in sorted(actions)],
+            problems=[problem for each in reports for problem in each.problems],
+        )
+
+    def _messages(self, snapshot: Snapshot) -> list[MessageCell]:
+        asks = [] if snapshot.users is None else snapshot.users.asks
+        return snapshot.messages + [
+            msgspec.structs.replace(cell, type=self._ask_types[name]) for name, cell in asks
+        ]
 
     def _number_endpoints(self, snapshots: list[Snapshot], at_ns: int) -> tuple[list[Endpoint], list[Event]]:
         """Number new endpoints in an order that does not depend on which worker reported first."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from squall.delivery.acks import Retries
@@ -18,6 +19,8 @@ from squall.engine.rooms import Room, Rooms, RoomSettings
 from squall.engine.session import Session
 from squall.engine.tally import NEVER_NS
 from squall.engine.user_function import user_function
+from squall.engine.user_session import UserSession
+from squall.engine.worker_users import WorkerUsers
 from squall.faults.client import faults_of
 from squall.metrics.worst_streams import FailuresBySecond, LateMessages, WorstStreams
 from squall.profiles.mix import MessageMix
@@ -123,6 +126,7 @@ class WorkerSetup:
         self._visits = [visits_of(scenario, index) for index in range(len(scenario.populations))]
         self._entry_seed = derive(scenario.seed, "entry points")
         self._routes: tuple[Route, ...] = ()
+        self.users = WorkerUsers(scenario, self.run_number, self._room_assignment)
 
     def _rooms_of(self, population: int) -> Rooms | None:
         """The rooms of a population; None where it has no rooms."""
@@ -209,7 +213,7 @@ class WorkerSetup:
             checks=self.checks,
             backlog=self.backlog,
             enveloped=enveloped,
-            silent=silent,
+            silent=not population.may_send,
             ignore_foreign=self.scenario.delivery.foreign == "ignore",
             send_buffer_max=engine.send_buffer_max,
             send_buffer_age_max_ns=int(engine.send_buffer_age_max * 1e9),
@@ -268,6 +272,8 @@ class WorkerSetup:
         run_context = self._run_context[population]
         steps = (*opening, *exchange.joining)
         script = OpeningScript(steps, session_info, run_context) if steps else None
+        if exchange.runs_users:
+            return UserSession(number, index, context, script, self.users)
         if rooms is not None:
             return _room_session(rooms.room_of(number), number, index, context, script)
         if isinstance(exchange, AckedPushExchange):
@@ -280,6 +286,10 @@ class WorkerSetup:
         if ack_settings is not None:
             return AckSession(number, index, context, handler, script, ack_settings)
         return ProtocolSession(number, index, context, handler, script)
+
+    def reconnects(self, session: Session) -> bool:
+        """Whether a session connects again after a drop."""
+        return self.reconnect.replaces_dropped(is_user=isinstance(session, UserSession))
 
     def forget(self, session: Session) -> None:
         """Forget a session that has left, until it returns."""
@@ -301,11 +311,18 @@ class WorkerSetup:
         entry = self._entries[index]
         target = self.scenario.target
         sources = target.source_addresses
+
+        def request(values: Mapping[str, str]) -> tuple[str, tuple[tuple[str, str], ...]]:
+            return fill_url(entry.resource, values), tuple(self._headers_for(population, entry, values))
+
+        prepare = partial(session.prepare, row, request) if isinstance(session, UserSession) else None
+        resource, headers = request(row) if prepare is None else ("", ())
         return Attempt(
             session=session,
             entry=entry,
-            resource=fill_url(entry.resource, row),
-            headers=tuple(self._headers_for(population, entry, row)),
+            resource=resource,
+            headers=headers,
+            prepare=prepare,
             source=sources[session.number // self.workers % len(sources)] if sources else None,
             via=self._route(index, session),
         )

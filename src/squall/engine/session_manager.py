@@ -278,7 +278,7 @@ class SessionManager:
             f"{self._explained(connection, failure, explanation)}",
             session.number,
         )
-        retries = self._policy.after_drop or self._counters.order_at(self.now_ns()).retries
+        retries = self._setup.reconnects(session) or self._counters.order_at(self.now_ns()).retries
         self._admissions.fail(session.number, failure)
         if session.number in self._planned and retries and self._schedule_retry(session):
             return
@@ -513,7 +513,7 @@ class SessionManager:
         self._admissions.fail(session.number, failure)
         if leaving:
             self._gone(session, lived=False)
-        elif not (self._policy.after_drop and self._schedule_retry(session)):
+        elif not (self._setup.reconnects(session) and self._schedule_retry(session)):
             self._give_up(session)
 
     def _give_up(self, session: Session) -> None:

@@ -35,7 +35,7 @@ class Tallies:
     label: int
     population: int
     phase: int
-    place: int
+    endpoint: int
     sends: bool
     until_ns: int
     connection: ConnectionTally

@@ -20,6 +20,7 @@ from squall.engine.messages import (
     Begin,
     Done,
     End,
+    Failed,
     FromWorker,
     Hello,
     Report,
@@ -94,6 +95,7 @@ class Worker:
         self._over = asyncio.Event()
         self._ending = False
         self._stopping = False
+        self._has_user_failed = False
         self._moved = asyncio.Event()
         self._reported = 0
         self._loop_lag_ns = 0
@@ -128,6 +130,7 @@ class Worker:
             for task in running:
                 task.cancel()
             await asyncio.gather(*running, return_exceptions=True)
+            await self._setup.users.close(self._session_manager.sessions.values())
             self._timer.close()
             self._setup.connector.close()
             gc.enable()
@@ -143,6 +146,12 @@ class Worker:
         self._failure = self._failure or error
         self._over.set()
 
+    def _stop_run(self, error: SquallError) -> None:
+        """User code has failed: the coordinator stops the run, and what was measured is kept."""
+        if not self._has_user_failed:
+            self._has_user_failed = True
+            self._end.send(Failed(message=str(error), exit_code=error.exit_code))
+
     def _start_run(self, begin: Begin) -> None:
         self._start_ns = begin.start_monotonic_ns
         loop = asyncio.get_running_loop()
@@ -150,7 +159,10 @@ class Worker:
         self._pacer = Pacer(
             int(self._setup.scenario.engine.pacing_window * 1e9), self._start_ns, self._arm, self._fail
         )
-        reader = self._setup.connector.open(may_wait=self._open_resources is not None)
+        # The tasks of users need the event loop after each message.
+        may_wait = self._open_resources is not None and not self._setup.users.classes
+        reader = self._setup.connector.open(may_wait=may_wait)
+        self._setup.users.start(self._counters, self._fail, self._stop_run)
         self._timer = FdTimer(reader, self._pacer.tick)
         self._session_manager = SessionManager(self._setup, self._counters, self._pacer, self._fail)
         self._faults = ClientFaultInjector(self._setup, self._session_manager)
@@ -164,6 +176,8 @@ class Worker:
     def _loop_exception(self, _loop: asyncio.AbstractEventLoop, context: dict[str, object]) -> None:
         """What asyncio would log."""
         error = context.get("exception")
+        if self._setup.users.handles(error):
+            return
         if isinstance(error, SquallError | AssertionError | TypeError | AttributeError | KeyError):
             self._fail(error)
 
@@ -300,12 +314,14 @@ class Worker:
             while (self._reported + 1) * _SECOND_NS <= self._now_ns():
                 self._report(final=False)
             gc.collect(0)
+            self._setup.users.collect_garbage(_resident_bytes)
 
     def _report(self, *, final: bool) -> None:
         """Send the changes since the last report."""
         now = self._now_ns()
         messages, connections, endpoints = self._counters.take(now)
         events, dropped = self._session_manager.take_events()
+        users = self._setup.users.counters.take(now)
         index = self._reported
         self._reported += 1
         self._end.send(
@@ -318,6 +334,7 @@ class Worker:
                     connections=connections,
                     places=endpoints,
                     events=events,
+                    users=users,
                     events_dropped=dropped,
                     final=final,
                     checks=self._setup.checks.take(now, self._session_manager.held),
@@ -339,7 +356,7 @@ class Worker:
             worker=self._setup.worker,
             held=self._session_manager.held,
             pending=self._session_manager.pending,
-            outstanding=self._counters.outstanding,
+            outstanding=self._counters.outstanding + self._setup.users.counters.outstanding,
             blocked=sum(context.queued_total for context in contexts),
             unsent_bytes=self._setup.backlog.unsent,
             started=self._session_manager.started,

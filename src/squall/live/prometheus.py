@@ -18,7 +18,7 @@ from typing import Final
 from squall.http_server import Answer
 from squall.live.base import LiveView
 from squall.metrics.catalogue import METRICS
-from squall.metrics.label_groups import LabelGroup, connection_parts, message_parts
+from squall.metrics.label_groups import LabelGroup, action_parts, connection_parts, message_parts
 from squall.metrics.metric import Between, Metric, Share
 from squall.metrics.totals import EVERYTHING, Selection, Totals
 from squall.record.resources import FIGURES, ResourceSample, Role
@@ -139,6 +139,7 @@ class _Family:
 def exposition(totals: Totals, exposed: RunState) -> str:
     """The whole answer to a scrape."""
     by_type = list(message_parts(totals, most=PARTS_MAX))
+    by_action = list(action_parts(totals, most=PARTS_MAX))
     by_phase = list(connection_parts(totals, most=PARTS_MAX))
     families = [*_run(totals, exposed), *_levels(totals)]
     for metric in METRICS:
@@ -147,6 +148,8 @@ def exposition(totals: Totals, exposed: RunState) -> str:
         if "type" in metric.tags:
             seen = [part for part in by_type if part.labels["population"] not in totals.unseen]
             families.append(_family(metric, seen if metric.by_receiver else by_type))
+        elif "action" in metric.tags:
+            families.append(_family(metric, by_action))
         elif "population" in metric.tags:
             families.append(_family(metric, by_phase))
     families += _resources(exposed)

@@ -28,6 +28,7 @@ from squall.metrics.success import ack_success, checksum_success, confirmed, con
 from squall.metrics.summary_details import CAUSAL_PAIRS_MIN, server_delay_handling
 from squall.metrics.throughput import phase_throughput, system_throughput
 from squall.metrics.totals import Selection, Totals
+from squall.metrics.users import USER_METRICS
 from squall.record.counters import CONNECTIONS, MESSAGES, Tracked
 
 
@@ -333,6 +334,7 @@ METRICS: Final[tuple[Metric, ...]] = (
         tags=(*IN_CONNECTIONS, "step", "kind", "blame"),
         read=_errors,
     ),
+    *USER_METRICS,
     resource("target_cpu_share", "share", "of the cores that the target may use, those in use"),
     resource("target_cpu_cores", "cores", "cores that the target uses"),
     resource("target_cpu_process_max_cores", "cores", "cores that the target's busiest process uses"),

@@ -51,6 +51,8 @@ class LabelGroup(Totals):
         """Its messages; a group is not divided further."""
         return self.sum_of_messages
 
+    actions = messages
+
     def connections(self, selection: Selection = EVERYTHING) -> ConnectionTotals:  # noqa: ARG002 - the form of all totals
         """Its connections; a group is divided further only by the selections of the metrics themselves."""
         return self.sum_of_connections
@@ -59,12 +61,24 @@ class LabelGroup(Totals):
 def message_parts(totals: Totals, *, most: int) -> Iterator[LabelGroup]:
     """By `population`, `type` and `phase`."""
     cells = (
-        ((totals.populations[population], totals.types[population][kind], _phase(totals, phase)), cell)
+        ((totals.populations[population], totals.type_name(population, kind), _phase(totals, phase)), cell)
         for (population, phase, kind, _place), cell in totals.message_cells.items()
     )
     for labels, messages in _grouped(cells, MessageTotals, most).items():
         yield LabelGroup(
             totals, dict(zip(("population", "type", "phase"), labels, strict=True)), messages=messages
+        )
+
+
+def action_parts(totals: Totals, *, most: int) -> Iterator[LabelGroup]:
+    """The actions of users by `population`, `action` and `phase`."""
+    cells = (
+        ((totals.populations[population], name, _phase(totals, phase)), cell)
+        for (name, population, phase), cell in totals.action_cells.items()
+    )
+    for labels, actions in _grouped(cells, MessageTotals, most).items():
+        yield LabelGroup(
+            totals, dict(zip(("population", "action", "phase"), labels, strict=True)), messages=actions
         )
 
 

@@ -51,6 +51,7 @@ from squall.metrics.summary_document import (
     Workers,
 )
 from squall.metrics.totals import EVERYTHING, Selection, Totals
+from squall.metrics.users import users_summary
 from squall.record.counters import CONNECTIONS, MESSAGES
 from squall.record.failures import Failure
 from squall.record.run import Phase, RunHeader
@@ -78,7 +79,7 @@ def summarise(header: RunHeader, phases: Sequence[Phase], totals: Totals, verdic
     connections, messages = whole.connections, whole.messages
     names = settled(phases)
     latency_of = Selection(phases=names) if names else EVERYTHING
-    types = sorted({name for population in header.types for name in population})
+    types = _types(header, totals)
     sections = totals.sections()
     of_faults = {key: sections.pop(key, []) for key in ("recoveries", "failovers")}
     return whole.section(
@@ -119,6 +120,7 @@ def summarise(header: RunHeader, phases: Sequence[Phase], totals: Totals, verdic
         resources=_resources(totals, phases),
         push=_push(totals, phases, _pushing(header)),
         misfits=dict(sorted(connections.misfits.items())),
+        users=users_summary(totals, latency_of, _percentiles),
         ordering=ordering_of(totals, EVERYTHING),
         ordering_by_type={name: ordering_of(totals, Selection(type=name)) for name in types},
         acknowledgements=_acknowledgements(whole),
@@ -369,10 +371,26 @@ def _populations(
     return summaries
 
 
+def _types(header: RunHeader, totals: Totals) -> list[str]:
+    """The names of the message types; users have those of their asks."""
+    of_users = _with_users(header)
+    declared = [
+        names for each, names in zip(header.populations, header.types, strict=True) if each not in of_users
+    ]
+    return sorted(set(totals.ask_names).union(*declared))
+
+
+def _with_users(header: RunHeader) -> list[str]:
+    """The populations whose sessions are users."""
+    kinds = {kind for kind, model in EXCHANGES.items() if model.runs_users}
+    given = header.scenario.get("populations", ())
+    return [each["name"] for each in given if each.get("exchange", {}).get("kind") in kinds]
+
+
 def _pushing(header: RunHeader) -> list[str]:
     """The populations that count pushed messages."""
     given = header.scenario.get("populations", ())
-    return [each["name"] for each in given if counts_pushes(each.get("exchange", {}))]
+    return [each["name"] for each in given if counts_pushes(each.get("exchange", {}))] + _with_users(header)
 
 
 def _push(totals: Totals, phases: Sequence[Phase], pushing: list[str], population: str | None = None) -> Push:

@@ -19,6 +19,7 @@ from squall.record.growth import Growth
 from squall.record.reconciliation import Reconciliation
 from squall.record.resources import Role
 from squall.record.run import PhaseKind
+from squall.record.users import UserProblem
 from squall.record.verdicts import Judgement, Outcome
 
 __getattr__ = released_names(__name__)
@@ -431,6 +432,27 @@ class Faults(msgspec.Struct, frozen=True, kw_only=True):
     ] = None
 
 
+class ActionSummary(msgspec.Struct, frozen=True, kw_only=True):
+    """The asks, or the actions, of one name: count = succeeded + late + wrong + failed (unanswered) + interrupted."""
+
+    count: int = 0
+    succeeded: int = 0
+    late: int = 0
+    wrong: int = 0
+    failed: int = 0
+    interrupted: int = 0
+    response: Percentiles = Percentiles()
+    service: Percentiles = Percentiles()
+
+
+class UsersSummary(msgspec.Struct, frozen=True, kw_only=True):
+    """What users did, by name; empty in a run without users."""
+
+    asks: dict[str, ActionSummary] = {}
+    actions: dict[str, ActionSummary] = {}
+    problems: list[UserProblem] = []
+
+
 class Summary(msgspec.Struct, frozen=True, kw_only=True):
     """The figures of a run. Latency is that of the hold after its warm-up, or of all phases if there is no hold."""
 
@@ -525,6 +547,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         dict[str, int | None],
         Meta(description="every counter of the whole run by the name of its metric; null is not measured"),
     ] = {}
+    users: UsersSummary = UsersSummary()
 
 
 _OF_COUNTERS: Final = (Delivery, Acknowledgements, Connections, Connect, Latency, Throughput)

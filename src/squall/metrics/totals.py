@@ -10,7 +10,7 @@ interval if it has not ended.
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from types import MappingProxyType
@@ -37,6 +37,7 @@ from squall.record.snapshots import (
     MessageCell,
     WorkerSample,
 )
+from squall.record.users import FIRST_NAMED_TYPE, UserProblem, UserReport, add_problem
 from squall.scenario.models import Tracking
 from squall.statistics.distribution import Distribution
 from squall.statistics.phases import phase_at
@@ -67,6 +68,7 @@ class Selection:
     blame: str | None = None
     source: str | None = None
     figure: str | None = None
+    action: str | None = None
 
 
 EVERYTHING: Final = Selection()
@@ -158,6 +160,10 @@ class Totals:
         self.streams = WorstStreams()
         self.reconciliation: Reconciliation | None = None
         """What the faults of the run explain; known at its end."""
+        self.ask_names: list[str] = []
+        """The types of the messages of users, in the order of their numbers."""
+        self.user_problems: dict[tuple[str, str], UserProblem] = {}
+        self._actions: dict[tuple[str, int, int], MessageTotals] = defaultdict(MessageTotals)
         self._level = Level()
         self._levels: dict[int, Level] = {}
         self._paces: dict[int, WindowLatency] = {}
@@ -182,6 +188,7 @@ class Totals:
             self.populations, self.types, self.tracking, self.unseen, self.acknowledged, self.unconfirmed
         )
         later.places = list(self.places)
+        later.ask_names = list(self.ask_names)
         later.since_ns = later.last_at_ns = self.last_at_ns
         later.note(phase)
         return later
@@ -199,6 +206,8 @@ class Totals:
         self.last_at_ns = max(since_ns, interval.at_ns)
         self.places += interval.places
         self.planned = interval.planned
+        if interval.users is not None:
+            self._add_users(interval.users)
         self._add_messages(interval.messages)
         self._add_connections(interval.connections)
         self._add_level(interval, length_ns)
@@ -239,10 +248,36 @@ class Totals:
                 endpoint in endpoints
                 and population in populations
                 and phase in phases
-                and selection.type in (None, self.types[population][kind])
+                and selection.type in (None, self.type_name(population, kind))
             ):
                 total.merge(cell)
         return total
+
+    def type_name(self, population: int, kind: int) -> str:
+        """The name of a message type, by the numbers in a cell."""
+        return (
+            self.types[population][kind]
+            if kind < FIRST_NAMED_TYPE
+            else self.ask_names[kind - FIRST_NAMED_TYPE]
+        )
+
+    def actions(self, selection: Selection = EVERYTHING) -> MessageTotals:
+        """The selected actions of users, added up; `squall.record.users` says what the counters mean."""
+        total, (populations, phases, _) = MessageTotals(), self._selected(selection)
+        for (name, population, phase), cell in self._actions.items():
+            if selection.action in (None, name) and population in populations and phase in phases:
+                total.merge(cell)
+        return total
+
+    @property
+    def action_cells(self) -> Mapping[tuple[str, int, int], MessageTotals]:
+        """The actions by their name and the numbers of population and phase, in the order in which they occurred."""
+        return self._actions
+
+    @property
+    def action_names(self) -> list[str]:
+        """The names of the actions so far, sorted."""
+        return sorted({name for name, _, _ in self._actions})
 
     def connections(self, selection: Selection = EVERYTHING) -> ConnectionTotals:
         """The connections of all selected cells, added up."""
@@ -320,6 +355,13 @@ class Totals:
     def events_complete(self) -> bool:
         """False if a worker died or was killed: its last events are missing."""
         return not self.workers_lost and not self.events[WORKER_KILLED]
+
+    def _add_users(self, users: UserReport[MessageCell]) -> None:
+        self.ask_names += users.names
+        for name, cell in users.actions:
+            self._actions[name, cell.population, cell.phase].add(cell)
+        for problem in users.problems:
+            add_problem(self.user_problems, problem)
 
     def _add_messages(self, cells: Iterable[MessageCell]) -> None:
         by_phase: dict[int, MessageTotals] = {}

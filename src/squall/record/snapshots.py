@@ -27,6 +27,7 @@ from squall.record.counters import (
     MessageCounters,
 )
 from squall.record.failures import EndedConnection, Failure, SentSecond, StreamFailures
+from squall.record.users import UserReport
 
 
 class SparseHistogram(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -232,6 +233,7 @@ class Snapshot(msgspec.Struct, frozen=True, array_like=True, kw_only=True):
     late: list[tuple[int, int]] = []
     changes: list[ConnectionChange] = []
     ended: list[EndedConnection] = []
+    users: UserReport[MessageCell] | None = None
 
 
 class Interval(msgspec.Struct, frozen=True, array_like=True, kw_only=True):
@@ -254,3 +256,4 @@ class Interval(msgspec.Struct, frozen=True, array_like=True, kw_only=True):
     late: list[tuple[int, int]] = []
     changes: list[ConnectionChange] = []
     ended: list[EndedConnection] = []
+    users: UserReport[MessageCell] | None = None

@@ -46,6 +46,7 @@ from squall.reports.judged import advised, judged
 from squall.reports.machines import machines
 from squall.reports.messages import delivery, messages, throughput
 from squall.reports.percentiles import percentile_tables
+from squall.reports.users import users
 from squall.reports.wording import (
     ACCOUNT_MISSING,
     EVENT_URGENCY,
@@ -398,6 +399,7 @@ SECTIONS: Final[dict[str, tuple[str, str, Callable[[RunContext], Iterable[Block]
     "failovers": ("When nodes failed", "Failover", lambda it: failovers(it.summary)),
     "advice": ("What to do", "", lambda it: advised(it.record, it.summary)),
     "connections": ("Connections", "Connections", _connections),
+    "users": ("Users", "Users", lambda it: users(it.summary)),
     "latency": ("Latency", "Latency", _latency),
     "distribution": ("Distribution", "", lambda _: ()),
     "throughput": ("Throughput", "Throughput", lambda it: throughput(it.summary)),

@@ -42,6 +42,8 @@ def _all_well(summary: Summary) -> str:
     delivery = summary.delivery
     is_one = delivery.sent == 1
     all_of_them = "The only message" if is_one else f"All {count(delivery.sent)} messages"
+    if summary.users.asks:
+        return f"{all_of_them} {'was' if is_one else 'were'} answered or delivered; for users, order is not measured."
     if delivery.duplicated is None:
         some = "" if summary.evidence == _ACKNOWLEDGED else ", or arrived where that is seen"
         return (
@@ -108,10 +110,11 @@ def _irregularities(summary: Summary) -> Iterator[str]:
     delivery, acknowledged = summary.delivery, summary.acknowledgements
     arrived = f"of {count(delivery.delivered)} that arrived"
     were = ("was", "were")
+    limit = "their timeout" if summary.users.asks else "the longest time that their type may take"
     for total, (one, many), words in (
         (delivery.duplicated, ("duplicate", "duplicates"), "arrived"),
         (delivery.reordered, (arrived, arrived), "came after a later one"),
-        (delivery.late, (arrived, arrived), "came after the longest time that their type may take"),
+        (delivery.late, (arrived, arrived), f"came after {limit}"),
         (delivery.corrupted_body, ("copy", "copies"), "arrived damaged"),
         (delivery.corrupted_header, ("arrived", "arrived"), "with a damaged header"),
         (delivery.unexpected, ("arrived that was", "arrived that were"), "not sent to this receiver"),

@@ -36,6 +36,7 @@ from squall.runner.ramps import (
 )
 from squall.scenario.data import read_rows
 from squall.scenario.models import AdaptiveRamp, Population, Scenario, Stability, Target
+from squall.scenario.user_exchange import UserKind
 from squall.statistics.phases import WARM_UP, is_settled
 from squall.verdict.expressions import Bound, parse, problems
 
@@ -324,7 +325,7 @@ def make_adaptive(ramp: PlannedPhase, rules: AdaptiveRampRules, scenario: Scenar
 def _answers_in_ramp(scenario: Scenario, bound: Bound) -> bool:
     """Whether the population of a bound sends before the hold."""
     return any(
-        each.rate_hz > 0 and each.traffic.during_ramp
+        each.may_send and each.traffic.during_ramp
         for each in scenario.populations
         if bound.selection.population in (None, each.name)
     )
@@ -406,7 +407,7 @@ def check_rows(scenario: Scenario, sessions: int) -> None:
 
 
 def check_functions(scenario: Scenario) -> None:
-    """Check that every function in the scenario exists, which imports their modules.
+    """Check that every function and user class in the scenario exists, which imports their modules.
 
     Raises:
         ScenarioError: one does not exist.
@@ -417,6 +418,10 @@ def check_functions(scenario: Scenario) -> None:
             from squall.engine.user_function import user_function  # loaded only where it is needed
 
             user_function(name)
+        if isinstance(population.exchange, UserKind):
+            from squall.users.loading import runnable_class
+
+            runnable_class(population.exchange.user_class)
 
 
 def check_tls(scenario: Scenario) -> None:

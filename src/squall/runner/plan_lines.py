@@ -79,7 +79,7 @@ def _load_line(plan: Plan) -> str:
 
 def _reconnect_lines(scenario: Scenario) -> list[str]:
     policy = scenario.load.reconnect
-    if not policy.after_drop:
+    if not policy.replaces_dropped(is_user=any(each.exchange.runs_users for each in scenario.populations)):
         return []
     pause = f"{duration_in_words(policy.backoff)}, doubling up to {duration_in_words(policy.backoff_max)}"
     drawn = "drawn below " if policy.jitter == "full" else ""
@@ -87,7 +87,8 @@ def _reconnect_lines(scenario: Scenario) -> list[str]:
         "" if policy.attempts_max is None else f", at most {format_count(policy.attempts_max)} tries in a row"
     )
     rate = "" if policy.rate_max is None else f", at most {format_rate(policy.rate_max)} in all"
-    return [f"reconnect: after each drop and failed connect, the pause {drawn}{pause}{tries}{rate}"]
+    who = "" if policy.after_drop else "users only, "
+    return [f"reconnect: {who}after each drop and failed connect, the pause {drawn}{pause}{tries}{rate}"]
 
 
 def _staying(population: Population) -> str:
@@ -160,7 +161,7 @@ def _population_line(population: Population, scenario: Scenario) -> str:
     if population.opening:
         steps = len(population.opening)
         opening = f"; first an opening of {steps} step{'' if steps == 1 else 's'}"
-    if not exchange.sends:
+    if not exchange.sends or exchange.runs_users:
         return f"{population.name}{share}: {words}{opening}"
     names = [each.name for each in traffic.types]
     types = shares_in_words(list(zip(names, traffic.type_weights, strict=True)))
@@ -183,7 +184,8 @@ def _pace(traffic: Traffic) -> str:
 def _traffic_line(plan: Plan) -> str:
     sending = [each for each in plan.scenario.populations if each.rate_hz > 0]
     if not sending:
-        return "messages: none"
+        has_users = any(each.may_send for each in plan.scenario.populations)
+        return "messages: as the users decide" if has_users else "messages: none"
     sizes = [part.size for each in sending if each.exchange.enveloped for part in each.traffic.payload]
     smallest = f"; the smallest has {format_size(min(sizes))}" if sizes else ""
     on_reply = any(each.traffic.pattern == "sequential" for each in sending)

@@ -39,7 +39,11 @@ class Recording:
     def __init__(self, scenario: Scenario, views: Sequence[LiveView]) -> None:
         populations = [population.name for population in scenario.populations]
         types = [[each.name for each in population.traffic.types] for population in scenario.populations]
-        unseen = [each.name for each in scenario.populations if each.exchange.evidence == "acknowledgement"]
+        unseen = [
+            each.name
+            for each in scenario.populations
+            if each.exchange.evidence == "acknowledgement" or each.exchange.runs_users
+        ]
         acknowledged = {
             each.name: each.exchange.acknowledged_by
             for each in scenario.populations

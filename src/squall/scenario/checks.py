@@ -157,7 +157,10 @@ def sent(traffic: Traffic, exchange: ExchangeKind, *, whole: bool) -> Iterator[F
                     f"{payload.size} bytes; a {traffic.format} message has at least {smallest}, its envelope"
                 )
                 yield ("payload", index, "size"), message
-    if whole and exchange.sends and not exchange.enveloped:
+    if whole and exchange.runs_users:
+        for name in sorted(traffic.model_fields_set - {"rate", "types", "during_ramp", "ping_interval"}):
+            yield (name,), "has no use here: the users decide what they send, and when"
+    elif whole and exchange.sends and not exchange.enveloped:
         for name in sorted({"payload", "format"} & traffic.model_fields_set):
             yield (name,), "has no use here: what is sent stands in exchange.send"
     if whole and exchange.sends and traffic.pattern == "sequential" and not exchange.answers_sender:

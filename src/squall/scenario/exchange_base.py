@@ -100,6 +100,8 @@ class ExchangeKind(Model):
     """Its messages carry squall's envelope and use the hot path."""
     counts_pushes: ClassVar[bool] = False
     """It counts pushed messages."""
+    runs_users: ClassVar[bool] = False
+    """Its sessions are `User` objects, which decide themselves what they send and when."""
     evidence: ClassVar[str]
     """The evidence of delivery; "" if nothing is sent."""
     answers_sender: ClassVar[bool] = True

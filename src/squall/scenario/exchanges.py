@@ -26,6 +26,7 @@ from squall.scenario.exchange_base import (
     payload_in_words,
 )
 from squall.scenario.quantities import Count, Duration, Share
+from squall.scenario.user_exchange import UserExchange
 from squall.units import format_duration
 
 if TYPE_CHECKING:
@@ -378,6 +379,7 @@ _Kinds = (
     | AckedPushExchange
     | RoomExchange
     | RelayExchange
+    | UserExchange
 )
 
 Exchange = Annotated[_Kinds, Field(discriminator="kind")]

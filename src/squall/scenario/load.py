@@ -158,7 +158,7 @@ class Reconnect(Model):
 
     after_drop: bool = False
     """connect again after a drop, and after a failed connect whenever it was; else only after one that failed in the ramp
-    up
+    up; for users it is on unless it is set
     """
     backoff: Duration = Field(0.5, gt=0)
     """the longest first pause; it doubles with each try that fails; seconds"""
@@ -174,6 +174,10 @@ class Reconnect(Model):
     """drop a connection on which nothing arrives for so long; it is pinged after half of that; by default 2 s in a run that
     breaks nodes, else it is kept; seconds
     """
+
+    def replaces_dropped(self, *, is_user: bool) -> bool:
+        """Whether a session connects again after a drop: users do, unless it is switched off."""
+        return self.after_drop or (is_user and "after_drop" not in self.model_fields_set)
 
     @field_validator("backoff_max")
     @classmethod

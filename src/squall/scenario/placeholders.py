@@ -33,6 +33,7 @@ from squall.scenario.data import (
 from squall.scenario.exchanges import EXCHANGES
 from squall.scenario.mistakes import Mistake, did_you_mean
 from squall.scenario.mistakes import Path as SettingPath
+from squall.scenario.user_exchange import split_script
 
 _ROWS_SHOWN: Final = 3
 _NOT_EMPTY: Final = re.compile(".+", re.DOTALL)
@@ -229,7 +230,7 @@ def _templates(population: Any, path: SettingPath) -> Iterator[tuple[SettingPath
 
 def _uses_rows(written: str, population: Mapping[str, Any], rows: DataRows) -> bool:
     """Whether a column is used somewhere, or a function gets the rows."""
-    return "check" in _mapping(population.get("exchange")) or any(
+    return bool({"check", "script"} & _mapping(population.get("exchange")).keys()) or any(
         f"{{{name}}}" in written for name in rows.names
     )
 
@@ -268,8 +269,8 @@ def mistakes_on_disk(tree: Mapping[str, Any]) -> Iterator[Mistake]:
             if (reason := _unreadable(holder[key])) is not None:
                 yield Mistake(path, f"{holder[key]}: {reason}")
             continue
-        if key == "check":
-            file = holder[key].rpartition(":")[0]
+        if key in ("check", "script"):
+            file = split_script(holder[key])[0]
             if (reason := _unreadable(file)) is not None:
                 yield Mistake(path, f"{file}: {reason}")
             continue
@@ -297,6 +298,8 @@ def _named_files(tree: Mapping[str, Any]) -> Iterator[tuple[dict[str, Any], str,
         exchange = _mapping(_mapping(population).get("exchange"))
         if _is_file_with_function(exchange.get("check")):
             yield exchange, "check", ("populations", index, "exchange", "check")
+        if _is_name(exchange.get("script")) and split_script(exchange["script"])[0].endswith(".py"):
+            yield exchange, "script", ("populations", index, "exchange", "script")
 
 
 def _unreadable(name: str) -> str | None:

@@ -2,40 +2,32 @@
 setting.
 
 Reads one file and checks only its syntax. No message quotes a file's content. A Python file defines `scenario`, a `Scenario`
-or a mapping. It is run once, here, with its folder on the path like a script. An exception of its code is the user's error
-and is reported with its line; a mistake in the scenario that it builds is one of the scenario.
+or a mapping; or a subclass of `User`; or both.
 """
 
 from __future__ import annotations
 
 import re
-import sys
 import tomllib
-import traceback
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from types import ModuleType
 from typing import Any, Final
 
-from pydantic import ValidationError
-
-from squall.errors import ScenarioError, SquallError, UserCodeError
+from squall.errors import ScenarioError
+from squall.scenario.base import RUN_NAME
 from squall.scenario.codec import tree_of
-from squall.scenario.explain import explained
-from squall.scenario.fields import model_named
-from squall.scenario.mistakes import Mistake, path_text
+from squall.scenario.mistakes import Mistake
 from squall.scenario.mistakes import Path as SettingPath
 from squall.scenario.models import Scenario
+from squall.scenario.scripts import FILE_MAX_BYTES, only_user_class, run_script, user_classes
 from squall.scenario.strict_yaml import read_yaml
 from squall.scenario.text_files import odd_lines, read_text, toml_advice, yaml_advice
+from squall.scenario.user_exchange import split_script
 from squall.units import read_float
 
 SUFFIXES: Final = (".yaml", ".yml", ".json", ".toml", ".py")
 """The suffixes of scenario files."""
-
-_FILE_MAX_BYTES = 1 << 20  # a larger file is probably a mistake
 
 
 @dataclass
@@ -65,15 +57,16 @@ def read_source(given: str | Path | Mapping[str, Any] | Scenario) -> Source:
         return Source(tree_of(given), "code")
     if isinstance(given, Mapping):
         return Source(given, "code")
-    file = Path(given)
+    where, user_class = split_script(str(given))
+    file = Path(where if where.endswith(".py") else given)
     if file.suffix.lower() not in SUFFIXES:
         name = file.stem if Path(file.stem).suffix.lower() in SUFFIXES else f"{file.stem}.yaml"
         raise ScenarioError(f"{file}: a scenario file ends in {', '.join(SUFFIXES)}; rename it, as in {name}")
-    text = read_text(file, shown_as=str(file), bytes_max=_FILE_MAX_BYTES)
+    text = read_text(file, shown_as=str(file), bytes_max=FILE_MAX_BYTES)
     if file.suffix.lower() == ".toml":
         return Source(_toml(file, text), file.name, file.parent)
     if file.suffix.lower() == ".py":
-        scenario = run_python(file, text)
+        scenario = run_python(file, text, user_class)
         tree = tree_of(scenario) if isinstance(scenario, Scenario) else scenario
         return Source(tree, file.name, file.parent)
     parsed = read_yaml(text, shown_as=file.name)
@@ -104,56 +97,39 @@ def _toml(file: Path, text: str) -> dict[str, Any]:
         raise ScenarioError(f"{file.name}: nested too deep to be a scenario") from None
 
 
-def run_python(file: Path, text: str) -> Scenario | Mapping[str, Any]:
-    """The `scenario` that a Python file defines.
+def run_python(file: Path, text: str, user_class: str = "") -> Scenario | Mapping[str, Any]:
+    """The `scenario` that a Python file defines. Its populations without an exchange run the file's user class.
 
     Raises:
         UserCodeError: its code raised an exception, or is not valid Python.
-        ScenarioError: it defines no scenario, or an invalid one.
+        ScenarioError: it defines neither a scenario nor one user class, or an invalid scenario.
     """
-    module = ModuleType(f"_squall_scenario_{file.stem}")
-    module.__file__ = str(file)
-    try:
-        with _as_script(module, file):
-            exec(compile(text, str(file), "exec"), module.__dict__)  # noqa: S102 - running it is what was asked for
-    except SquallError:
-        raise
-    except SyntaxError as error:
-        raise UserCodeError(f"{file.name}:{error.lineno}: {error.msg}") from None
-    except ValidationError as error:
-        raise _of_models(file, error) from None
-    except (Exception, SystemExit) as error:
-        reason = f": {error}" if str(error) else ""
-        raise UserCodeError(f"{file.name}:{_line(file, error)}: {type(error).__name__}{reason}") from error
-    scenario = module.__dict__.get("scenario")
+    module = run_script(file, text)
+    has_users = bool(user_class or user_classes(module))
+    scenario = module.__dict__.get("scenario", {} if has_users else None)
+    if scenario is None:
+        raise ScenarioError(
+            f"{file.name} defines no `scenario` and no subclass of squall.User",
+            hint="class Chat(User): …; or scenario = Scenario(…), or a mapping",
+        )
     if not isinstance(scenario, (Scenario, Mapping)):
-        what = "defines no" if scenario is None else f"has a {type(scenario).__name__} as its"
-        raise ScenarioError(f"{file.name} {what} `scenario`", hint="scenario = Scenario(…), or a mapping")
-    return scenario
+        raise ScenarioError(
+            f"{file.name} has a {type(scenario).__name__} as its `scenario`",
+            hint="scenario = Scenario(…), or a mapping",
+        )
+    if not has_users:
+        return scenario
 
+    def with_users(population: Any) -> Any:
+        exchange = population.get("exchange", {}) if isinstance(population, Mapping) else None
+        if not isinstance(exchange, Mapping) or exchange.get("kind", "user") != "user":
+            return population
+        script = exchange.get("script") or f"{file.name}:{user_class or only_user_class(module, file.name)}"
+        return {**population, "exchange": {**exchange, "kind": "user", "script": script}}
 
-@contextmanager
-def _as_script(module: ModuleType, file: Path) -> Iterator[None]:
-    """While it runs, modules next to it can be imported by name; afterwards the module itself can."""
-    folder = str(file.resolve().parent)
-    sys.modules[module.__name__] = module
-    sys.path.insert(0, folder)
-    try:
-        yield
-    finally:
-        sys.path.remove(folder)
-
-
-def _of_models(file: Path, error: ValidationError) -> SquallError:
-    """The error for what a model rejected: one of the scenario, or one of the user's own models."""
-    where, model = f"{file.name}:{_line(file, error)}", model_named(error.title)
-    if model is None:
-        return UserCodeError(f"{where}: {type(error).__name__} of {error.title}")
-    mistakes = "".join(f"\n  {path_text(each.path)}: {each.message}" for each in explained(error, model))
-    return ScenarioError(f"{where}: mistakes in {error.title}{mistakes}")
-
-
-def _line(file: Path, error: BaseException) -> int | str:
-    """The last line of the file itself in the traceback."""
-    frames = traceback.extract_tb(error.__traceback__)
-    return next((frame.lineno or "?" for frame in reversed(frames) if frame.filename == str(file)), "?")
+    tree = tree_of(scenario) if isinstance(scenario, Scenario) else dict(scenario)
+    if re.fullmatch(RUN_NAME, file.stem):
+        tree.setdefault("name", file.stem)
+    if isinstance(populations := tree.get("populations"), (list, tuple)):
+        return {**tree, "populations": list(map(with_users, populations))}
+    return dict(with_users(tree))

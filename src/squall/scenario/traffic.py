@@ -167,8 +167,13 @@ class Population(Model):
 
     @property
     def rate_hz(self) -> float:
-        """Messages per second of one of its sessions; 0 if its exchange sends none."""
-        return self.traffic.mean_rate if self.exchange.sends else 0.0
+        """Messages per second of one of its sessions; 0 if its exchange sends none, or if users decide it."""
+        return self.traffic.mean_rate if self.exchange.sends and not self.exchange.runs_users else 0.0
+
+    @property
+    def may_send(self) -> bool:
+        """Whether its sessions send, or are users, which may."""
+        return self.rate_hz > 0 or self.exchange.runs_users
 
     @field_validator("headers")
     @classmethod

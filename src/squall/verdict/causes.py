@@ -54,6 +54,7 @@ _KNOWN: Final[dict[str, Cause]] = {
     "connect unanswered": Cause(
         "no answer until the run was over", "see what the service waits for, or let the run last longer"
     ),
+    "connect prepare_failed": Cause("the user's prepare() failed", "see the section Users of the report"),
     "connect no_local_port": Cause("this machine had no local port left", _MORE_PORTS),
     "connect too_many_files": Cause(
         "this machine allows no more open files", "raise the limit (ulimit -n), or use more --workers"
@@ -163,6 +164,8 @@ def cause_of(failure: Failure) -> Cause:
 
 def _at_login(kind: str) -> Cause:
     """A failure in the opening messages, such as a login."""
+    if kind.endswith("_in_handshake"):
+        return Cause(kind.replace("_", " "), "see the section Users of the report")
     if kind.startswith("timeout"):
         return Cause("no answer at login", "see whether the scenario's `opening` waits for the right answer")
     step = kind.partition("_at_step_")[2]

@@ -265,7 +265,8 @@ def _known_values(scenario: Scenario, phases: Sequence[str] | None) -> Mapping[s
     types = {kind.name: None for population in scenario.populations for kind in population.traffic.types}
     return {
         "population": tuple(population.name for population in scenario.populations),
-        "type": tuple(types),
+        # Users name their messages during the run.
+        **({} if any(each.exchange.runs_users for each in scenario.populations) else {"type": tuple(types)}),
         "phase": phase_names(scenario) if phases is None else tuple(phases),
         "step": get_args(Step),
         "blame": get_args(Blame),

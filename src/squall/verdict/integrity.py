@@ -26,6 +26,7 @@ from squall.verdict.admission import drops, is_blocked_locally, judge_admission
 from squall.verdict.causes import Cause
 from squall.verdict.judgement import Estimate, judge_figure, of_events, unless_exceeded
 from squall.verdict.service_warnings import name_other_forms
+from squall.verdict.users import judge_users
 
 NOT_SENT_SHARE_MAX: Final = 0.001
 
@@ -43,7 +44,8 @@ class _Run:
         self.interrupted = interrupted
         self.messages: MessageTotals = totals.messages()
         self.connections: ConnectionTotals = totals.connections()
-        self.sends = not only_holds(scenario)
+        self.users = [each.name for each in scenario.populations if each.exchange.runs_users]
+        self.sends = not only_holds(scenario) or bool(totals.ask_names)
         self.judges_duplicates = (
             scenario.delivery.promise != "at-least-once" and not scenario.delivery.is_promise_said
         )
@@ -99,7 +101,7 @@ def judge_integrity(scenario: Scenario, totals: Totals, *, interrupted: bool = F
     if not scenario.delivery.integrity:
         return []
     run = _Run(scenario, totals, interrupted=interrupted)
-    judgements = judge_admission(scenario, totals, interrupted=interrupted)
+    judgements = [*judge_users(scenario, totals), *judge_admission(scenario, totals, interrupted=interrupted)]
     judgements += [judgement for condition in _CONDITIONS for judgement in condition(run)]
     return name_other_forms(judgements, run.messages, run.connections) + judge_delivery_semantics(
         scenario, totals
@@ -161,7 +163,7 @@ def _replies(run: _Run) -> Iterator[Judgement]:
     ]
     cause = Cause(
         words + (f" ({', '.join(reasons)})" if reasons else ""),
-        "see what the service replies, and whether `correct` asks for the right thing",
+        f"see what the service replies, and whether `{'check' if run.users else 'correct'}` asks for the right thing",
     )
     yield judge_figure("no wrong reply", Estimate.exact(wrong, words), cause=cause)
 
@@ -251,6 +253,12 @@ def _unread(run: _Run) -> Cause:
     )
 
 
+def _dropped(run: _Run) -> int:
+    """The drops that missing messages may not show: all if nothing is sent, else those of users."""
+    selections = [Selection(population=name) for name in run.users] if run.sends else [Selection()]
+    return sum(each.dropped - each.cut for each in map(run.totals.connections, selections))
+
+
 def _reordered(run: _Run) -> int:
     return sum(run.totals.messages(Selection(population=name)).reordered for name in run.keep_order)
 
@@ -262,8 +270,8 @@ _CONDITIONS: Final[tuple[Callable[[_Run], Iterator[Judgement]], ...]] = (
         "no drop",
         "connection dropped",
         "connections dropped",
-        count=lambda run: run.connections.dropped - run.connections.cut,
-        applies=lambda run: not run.sends,
+        count=_dropped,
+        applies=lambda run: not run.sends or bool(run.users),
         cause=lambda run: drops(run.connections),
         events=False,
     ),
@@ -308,7 +316,7 @@ _CONDITIONS: Final[tuple[Callable[[_Run], Iterator[Judgement]], ...]] = (
         "corrupted body",
         "corrupted bodies",
         count=lambda run: run.messages.corrupted_body,
-        applies=lambda run: run.sends and run.totals.tracking.checksums,
+        applies=lambda run: not only_holds(run.scenario) and run.totals.tracking.checksums,
     ),
     _pushes,
     _None(

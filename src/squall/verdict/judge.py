@@ -26,6 +26,7 @@ from squall.verdict.readiness import judge_readiness
 from squall.verdict.service_warnings import service_warnings, unbounded_problems
 from squall.verdict.thresholds import ThresholdResult, judge_thresholds
 from squall.verdict.unmeasured import unchecked_replies
+from squall.verdict.users import user_warnings
 
 _RUN_ERRORS: Final = {
     ExitCode.BUG: "squall has a bug",
@@ -63,7 +64,7 @@ def judge(
     if "readiness" in scenario.threshold_sets:
         rulings += judge_readiness(totals, left=left, watch=scenario.watch)
     validity = assess(totals, rulings)
-    warnings = (*validity.warnings, *service_warnings(totals.connections()))
+    warnings = (*validity.warnings, *user_warnings(totals), *service_warnings(totals.connections()))
     validity = msgspec.structs.replace(validity, warnings=warnings)
     interrupted = ExitCode.INTERRUPTED in run_errors
     failovers = judge_failovers(scenario, totals)

@@ -71,6 +71,10 @@ def measure(
     phases = totals.phase_ids(selection)
     if not totals.seconds or (phases is not None and not phases):
         return None
+    if selection.type is not None and not any(
+        selection.type in each for each in (totals.ask_names, *totals.types)
+    ):
+        return None
     if not bound.metric.is_tracked(totals.tracking):
         return None
     if bound.metric.by_receiver and not totals.is_seen(selection):
@@ -127,8 +131,29 @@ def judge_bound(bound: Bound, totals: Totals, /, **described: Any) -> ThresholdR
 
 def _judgement(bound: Bound, figure: Estimate | None, totals: Totals, /, **described: Any) -> Judgement:
     known = {"name": bound.metric_text, "source": "threshold", "bound": bound.threshold_text}
+    known |= _why_no_figure(bound.selection, totals)
     judgement = judge_figure(figure=figure, sign=bound.operator, limit=bound.limit, **(known | described))
     return unless_exceeded(judgement, totals) if bound.metric.windowed else judgement
+
+
+def _why_no_figure(selection: Selection, totals: Totals) -> dict[str, str]:
+    """The `missing` of a judgement on asks or actions, whose names are known only during the run."""
+    name, names = selection.type, totals.ask_names
+    if selection.action is not None:
+        name, names = selection.action, totals.action_names
+    if name is None or not names or any(name in each for each in totals.types):
+        return {}
+    if name not in names:
+        return {"missing": f'not measured: nothing was called "{name}"; there are {", ".join(names)}'}
+    return {"missing": "not measured in the phases that it covers"}
+
+
+def _is_only_outside(phases: frozenset[int], selection: Selection, totals: Totals) -> bool:
+    """Whether an ask or action of users did not occur in these phases, like a login during the ramp."""
+    within = replace(selection, phases=phases)
+    if selection.action is not None:
+        return not totals.actions(within).intended
+    return selection.type in totals.ask_names and not totals.messages(within).intended
 
 
 def _selection(bound: Bound, totals: Totals, *, waits: bool) -> Selection:
@@ -137,6 +162,8 @@ def _selection(bound: Bound, totals: Totals, *, waits: bool) -> Selection:
         return bound.selection
     known = totals.phases.values()
     phases = settled(known) if bound.metric.over == "settled" else sustained(known)
+    if not waits and _is_only_outside(phases, bound.selection, totals):
+        return bound.selection
     if not phases and not waits:
         return bound.selection
     return replace(bound.selection, phases=phases)

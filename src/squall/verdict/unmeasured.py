@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from squall.metrics.metric import Metric
+from squall.metrics.users import USER_METRICS
 from squall.scenario.exchanges import RequestExchange
 from squall.scenario.models import Population, Scenario
 from squall.verdict.expressions import Bound, parse
@@ -32,6 +33,7 @@ def _has_setting(setting: str) -> _Requirement:
     return lambda _, populations: any(getattr(each.exchange, setting, None) for each in populations)
 
 
+_has_users: Final = _has_setting("runs_users")
 _IS_SEQUENCED: Final = (
     _has_setting("sequence"),
     "no exchange says which field of a push has its sequence number",
@@ -43,12 +45,17 @@ _REQUIREMENTS: Final[dict[str, tuple[_Requirement, str]]] = {
         "no URL begins with wss://",
     ),
     "ws_opening": (
-        lambda _, populations: any(each.opening or each.exchange.joining for each in populations),
+        lambda _, populations: any(
+            each.opening or each.exchange.joining or each.exchange.runs_users for each in populations
+        ),
         "there is no opening",
     ),
+    **{each.name: (_has_users, "no population has users") for each in USER_METRICS if each.tags},
     "ws_ping": (_pinged, "no pings are sent; set traffic.ping_interval"),
     "ws_reconnect_time": (
-        lambda scenario, _: scenario.load.reconnect.after_drop,
+        lambda scenario, populations: scenario.load.reconnect.replaces_dropped(
+            is_user=_has_users(scenario, populations)
+        ),
         "dropped connections are not replaced; set load.reconnect: yes",
     ),
     "ws_push_delay": (_has_setting("stamp"), "no exchange says which field of a push has its time stamp"),
@@ -122,10 +129,12 @@ def _why_unmeasured(bound: Bound, scenario: Scenario) -> str:
         return "the target is not watched; set watch.target"
     if not metric.is_tracked(tracking):
         return f"delivery.tracking.{metric.tracked} is off"
-    if _is_of_messages(metric) and not any(each.rate_hz > 0 for each in populations):
+    if _is_of_messages(metric) and not any(each.may_send for each in populations):
         return "nothing is sent"
     if metric.by_receiver and any(each.exchange.evidence == "acknowledgement" for each in populations):
         return "an acknowledgement does not show it"
+    if metric.by_receiver and _has_users(scenario, populations):
+        return "it is not tracked for users"
     is_measured, why = _REQUIREMENTS.get(metric.name, (None, ""))
     return "" if is_measured is None or is_measured(scenario, populations) else why
 

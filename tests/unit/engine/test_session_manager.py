@@ -151,6 +151,7 @@ class Bench:
             ),
         )
         pacer: Any = SimpleNamespace(add_session=lambda session: self.enrolled.append(session.number))
+        setup.reconnects = lambda _: setup.reconnect.after_drop
         self.session_manager: Any = SessionManager(setup, self.counters, pacer, self.errors.append)
 
     def _session(self, number: int) -> Client:

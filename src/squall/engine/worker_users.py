@@ -1,0 +1,116 @@
+"""What the users of a worker share: their classes and settings, their rooms, their counters, and the watchdog."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING
+
+from squall.engine.user_counters import UserCounters
+from squall.engine.user_errors import described
+from squall.engine.user_session import UserSession
+from squall.errors import SquallError, UserCodeError
+from squall.record.users import UserProblem
+from squall.scenario.user_exchange import UserKind
+from squall.seeds import derive
+from squall.users.driver import Group
+from squall.users.failures import ActionFailed, Disconnected
+from squall.users.loading import runnable_class
+from squall.users.places import error_place
+from squall.users.tasks import Tasks
+from squall.users.watchdog import Watchdog
+
+if TYPE_CHECKING:
+    from squall.engine.session import Session
+    from squall.engine.worker_counters import CounterRegistry
+    from squall.profiles.room_assignment import RoomAssignment
+    from squall.record.run import Phase
+    from squall.scenario.models import Scenario
+    from squall.users.rooms import Member
+    from squall.users.user import User
+
+
+class WorkerUsers:
+    """See the module. `classes` and `groups` are by population, and empty in a run without users."""
+
+    def __init__(self, scenario: Scenario, run_number: int, room_assignment: RoomAssignment) -> None:
+        self._prefix = f"{run_number:08x}-"
+        self._room_assignment = room_assignment
+        self._collected_at_bytes = 0
+        self.counters = UserCounters(scenario)
+        self.classes: dict[int, type[User]] = {}
+        self.groups: dict[int, Group] = {}
+        rooms: dict[str, set[Member]] = {}
+        for index, population in enumerate(scenario.populations):
+            exchange, rate_hz = population.exchange, population.traffic.mean_rate
+            if isinstance(exchange, UserKind):
+                self.classes[index] = runnable_class(exchange.user_class)
+                self.groups[index] = Group(
+                    scenario=scenario,
+                    settings=exchange,
+                    seed=derive(scenario.seed, "users"),
+                    id_prefix=self._prefix,
+                    period_ns=round(1e9 / max(rate_hz, 1e-9)),
+                    timeout_ns=round(exchange.timeout * 1e9),
+                    late_ns=round(scenario.delivery.drain_timeout * 1e9),
+                    rooms=rooms,
+                )
+
+    def start(
+        self,
+        registry: CounterRegistry,
+        on_bug: Callable[[BaseException], None],
+        stop_run: Callable[[SquallError], None],
+    ) -> None:
+        """The run begins. `on_bug` ends the worker at once, `stop_run` after a drain."""
+        self._registry = registry
+        self.stop_run = stop_run
+        self.tasks = Tasks(on_bug)
+        """Those of squall itself that end users."""
+        self._watchdog = Watchdog(self.counters.count_blocked, stop_run)
+        if self.classes:
+            self._watchdog.start()
+
+    async def close(self, sessions: Iterable[Session]) -> None:
+        """Stop the users that still run, as after an error."""
+        try:
+            if self.classes:
+                for session in sessions:
+                    if isinstance(session, UserSession):
+                        session.stop_user(is_drained=False)
+                await asyncio.sleep(0)  # their `finally` blocks run while the watchdog is on
+        finally:
+            self._watchdog.close()
+
+    def phase_at(self, at_ns: int) -> Phase:
+        """The phase that contains a time."""
+        return self._registry.order_at(at_ns).phase
+
+    def room_name(self, session: Session, size: int) -> str:
+        """The name of a session's room."""
+        room = self._room_assignment.room(session.number, size)
+        return f"{self._prefix}{session.context.population}-{size}-{room}"
+
+    def handles(self, error: object) -> bool:
+        """Report an exception of a task or callback that user code started by itself; false if it is another."""
+        if not self.classes or not isinstance(error, BaseException):
+            return False
+        if isinstance(error, ActionFailed):
+            if not isinstance(error, Disconnected) and error_place(error):
+                self.counters.count_problem(UserProblem("failure", described(error, None)))
+            return True
+        if not error_place(error):
+            return False
+        text = f"{error_place(error)}: {type(error).__name__}"  # whose secrets to mask is not known
+        self.counters.count_problem(UserProblem("error", text))
+        if any(group.settings.on_error == "stop" for group in self.groups.values()):
+            self.stop_run(UserCodeError(text, hint="start tasks by self.spawn() to see the message"))
+        return True
+
+    def collect_garbage(self, resident_bytes: Callable[[], int]) -> None:
+        """User code may leave cycles. A full collection stops the loop, so it runs only when memory has doubled."""
+        if self.classes and resident_bytes() > 2 * self._collected_at_bytes:
+            if self._collected_at_bytes:
+                gc.collect()
+            self._collected_at_bytes = resident_bytes()
