@@ -7,11 +7,11 @@ import platform
 import resource
 import time
 from importlib.metadata import version
-from pathlib import Path
 
 import psutil
 
 from squall import _native
+from squall.runner.environment_info import cpu_model
 
 LIBRARIES = ("picows", "uvloop", "aiofastnet")
 
@@ -21,7 +21,7 @@ def facts() -> list[str]:
     reason = _native.reason_for_sources()
     memory_gb = psutil.virtual_memory().total / 1e9
     return [
-        f"{len(os.sched_getaffinity(0))} cores, {_processor()}",
+        f"{len(os.sched_getaffinity(0))} cores, {cpu_model()}",
         f"{memory_gb:.0f} GB of memory",
         f"{platform.system()} {platform.release()}, {platform.machine()}",
         f"Python {platform.python_version()}, " + ", ".join(f"{name} {version(name)}" for name in LIBRARIES),
@@ -54,12 +54,3 @@ class OthersMeter:
         mine, ended = resource.getrusage(resource.RUSAGE_SELF), resource.getrusage(resource.RUSAGE_CHILDREN)
         ours_s = mine.ru_utime + mine.ru_stime + ended.ru_utime + ended.ru_stime
         return time.monotonic(), busy_s, ours_s
-
-
-def _processor() -> str:
-    try:
-        lines = Path("/proc/cpuinfo").read_text(encoding="utf-8").splitlines()
-    except OSError:
-        return platform.processor() or "a processor that the system does not name"
-    names = [line.partition(":")[2].strip() for line in lines if line.startswith("model name")]
-    return names[0] if names else "a processor that the system does not name"

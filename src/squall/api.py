@@ -86,6 +86,7 @@ from squall.series.acks import (
     PartResult,
     execute_acknowledgment_test,
 )
+from squall.series.compare import execute_comparison
 from squall.series.delivery import (
     DeliveryGuaranteeResult,
     DeliveryTracking,
@@ -447,6 +448,7 @@ class LoadTester(FailoverSteps):
             run_folder=run.folder,
         )
 
+    execute_comparison = staticmethod(execute_comparison)
     execute_scaling_test = staticmethod(execute_scaling_test)
     execute_delivery_guarantee_test = staticmethod(execute_delivery_guarantee_test)
     execute_message_ordering_test = staticmethod(execute_message_ordering_test)

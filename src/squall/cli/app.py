@@ -50,6 +50,10 @@ _QUICK: Final = {
 
 Root = Annotated[Path, typer.Option("--root", help="folder that has the run folders", metavar="DIR")]
 Url = Annotated[str, typer.Argument(metavar="URL", help="the service, ws:// or wss://", show_default=False)]
+SaveBaseline = Annotated[
+    Path | None,
+    typer.Option(metavar="FILE", help="add the run to this file, for `squall compare --baseline`"),
+]
 ScenarioFile = Annotated[
     str | None,
     typer.Argument(
@@ -88,7 +92,9 @@ def squall(
 
 @_command(_RUN, "squall run chat.yaml --connections 500 --hold 5m")
 @with_flags()
-def run(ctx: typer.Context, scenario: ScenarioFile = None, **flags: Any) -> None:
+def run(
+    ctx: typer.Context, scenario: ScenarioFile = None, save_baseline: SaveBaseline = None, **flags: Any
+) -> None:
     """Run a load test: ramp up, hold, ramp down, judge.
 
     A setting can come from the scenario file, from an environment variable (SQUALL_LOAD__HOLD=5m) or from a flag.
@@ -97,24 +103,26 @@ def run(ctx: typer.Context, scenario: ScenarioFile = None, **flags: Any) -> None
     """
     from squall.cli.running import execute
 
-    raise typer.Exit(execute(_state(ctx), scenario, flags, fixed={}, instead={}))
+    raise typer.Exit(execute(_state(ctx), scenario, flags, save_baseline, fixed={}, instead={}))
 
 
 @_command(_RUN, "squall echo ws://127.0.0.1:8765/ -c 200 -d 1m")
 @with_flags(defaults=_QUICK)
-def echo(ctx: typer.Context, url: Url, **flags: Any) -> None:
+def echo(ctx: typer.Context, url: Url, save_baseline: SaveBaseline = None, **flags: Any) -> None:
     """Test an echo service: send messages and check that each one comes back.
 
     Ramps up in 2 s (at most 1,000 new connections per second) and down in 1 s; the flags override this.
     """
     from squall.cli.running import execute
 
-    raise typer.Exit(execute(_state(ctx), None, flags, fixed=_in_short("echo", url), instead=_quick("echo")))
+    raise typer.Exit(
+        execute(_state(ctx), None, flags, save_baseline, fixed=_in_short("echo", url), instead=_quick("echo"))
+    )
 
 
 @_command(_RUN, "squall connect wss://chat.example/ws -c 5k -d 10m")
 @with_flags(defaults=_QUICK)
-def connect(ctx: typer.Context, url: Url, **flags: Any) -> None:
+def connect(ctx: typer.Context, url: Url, save_baseline: SaveBaseline = None, **flags: Any) -> None:
     """Open connections and hold them, without sending anything but pings.
 
     A ping goes out on each every 5 s. Browsers send none: `--ping-interval 0` shows how long a proxy keeps theirs.
@@ -124,7 +132,14 @@ def connect(ctx: typer.Context, url: Url, **flags: Any) -> None:
     from squall.cli.running import execute
 
     raise typer.Exit(
-        execute(_state(ctx), None, flags, fixed=_in_short("connect", url), instead=_quick("connect"))
+        execute(
+            _state(ctx),
+            None,
+            flags,
+            save_baseline,
+            fixed=_in_short("connect", url),
+            instead=_quick("connect"),
+        )
     )
 
 
@@ -132,6 +147,10 @@ def _packaged(name: str) -> Callable[[], Any]:
     """Makes the command of a packaged test."""
 
     def command() -> Any:
+        if name == "compare":
+            from squall.cli.compare import compare_command
+
+            return compare_command(_state, _QUICK, rich_help_panel=_RUN)
         from squall.cli.series import command_of
 
         return command_of(name, _state, rich_help_panel=_RUN)
@@ -183,6 +202,29 @@ def runs(ctx: typer.Context, root: Root = Path("runs")) -> None:
     from squall.cli.history import show_runs
 
     show_runs(_state(ctx), root)
+
+
+@_command(_AFTER, "squall history chat.yaml")
+def history(
+    ctx: typer.Context,
+    scenario: Annotated[
+        str,
+        typer.Argument(
+            metavar="SCENARIO", help="its name or file, one of its runs, a baseline file, or last"
+        ),
+    ] = "last",
+    root: Root = Path("runs"),
+    limit: Annotated[
+        int, typer.Option(min=1, metavar="COUNT", help="how many of the latest runs to show")
+    ] = 30,
+    as_json: Annotated[
+        bool, typer.Option("--json", help="print the runs as JSON", show_default=False)
+    ] = False,
+) -> None:
+    """Show the runs of one scenario over time, with their latency, throughput and errors."""
+    from squall.cli.run_history import show_history
+
+    show_history(_state(ctx), root, scenario, limit, as_json=as_json)
 
 
 @_command(_AFTER, "squall show last --json")

@@ -11,6 +11,7 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import Any
 
 import uvloop
@@ -31,10 +32,12 @@ from squall.runner.plan import make_plan
 from squall.runner.reporting import HTML_FILE
 from squall.runner.run import run_scenario
 from squall.runner.stopping import StopSwitch, stopped_by_signals
+from squall.runner.stored_runs import read_run, with_timeline
 from squall.scenario.models import Scenario
 from squall.scenario.urls import public_url
+from squall.store.baseline import add_to_baseline, prepare_baseline
 from squall.store.reader import open_run
-from squall.units import format_duration
+from squall.units import counted, format_duration
 from squall.verdict.unmeasured import unmeasured
 
 _SERVED = {"web": "live page", "prometheus": "metrics"}
@@ -42,14 +45,24 @@ _SERVED = {"web": "live page", "prometheus": "metrics"}
 
 
 def execute(
-    state: State, file: str | None, flags: Mapping[str, Any], *, fixed: Settings, instead: Settings
+    state: State,
+    file: str | None,
+    flags: Mapping[str, Any],
+    baseline: Path | None = None,
+    *,
+    fixed: Settings,
+    instead: Settings,
 ) -> int:
-    """Carry out a run and print the result; returns the exit code. The arguments are those of `load_arguments`.
+    """Carry out a run and print the result; returns the exit code.
+
+    The run is added to the file `baseline`. The other arguments are those of `load_arguments`.
 
     Raises:
-        SquallError: it could not start.
+        SquallError: it could not start, or the baseline could not be written.
     """
     scenario = load_arguments(state, file, flags, fixed=fixed, instead=instead).scenario
+    if baseline is not None:
+        prepare_baseline(state.cwd / baseline)
     for doubt in warnings_before(scenario):
         state.tell(f"warning: {doubt}")
     view = view_of(state, scenario)
@@ -58,7 +71,18 @@ def execute(
             result = runner.run(_run(state, scenario, view))
     finally:
         view.finish()  # if the run did not begin, nothing else closes them
+    if baseline is not None:
+        _save_baseline(state, baseline, result.folder)
     return result.exit_code
+
+
+def _save_baseline(state: State, file: Path, folder: Path) -> None:
+    run = read_run(folder)
+    if run.problem:
+        state.tell(f"warning: the run was not added to the baseline: {run.problem}")
+        return
+    runs = add_to_baseline(state.cwd / file, with_timeline(run))
+    state.tell(f"baseline: {file} has {counted(runs, 'run')}")
 
 
 def view_of(state: State, scenario: Scenario) -> LiveView:

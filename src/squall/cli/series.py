@@ -176,20 +176,21 @@ async def _run_all(state: State, test: Series[Any, Any, Any], url: str | None, g
                 finished=progress.finished,
                 command=state.command,
             )
-            with contextlib.suppress(BrokenPipeError, EnvironmentFailure):
-                show_result(state, test, base, result)
+            if base.outputs.progress != "json":
+                show_result(state, test, result)
     return int(result.exit_code)
 
 
-def show_result(state: State, test: Series[Any, Any, Any], base: Scenario, result: Any) -> None:
-    """Print the result and its path."""
-    from squall.series.stored import page_of
+def show_result(state: State, test: Series[Any, Any, Any], result: Any) -> None:
+    """Print the result, and its folder if it has one. An error of the output does not change the exit code."""
+    with contextlib.suppress(BrokenPipeError, EnvironmentFailure):
+        state.say("\n".join(["", *test.lines(result)]))
+        if result.folder:
+            from squall.series.stored import page_of
 
-    if base.outputs.progress == "json":
-        return
-    state.say("\n".join(["", *test.lines(result), "", f"folder: {result.folder}"]))
-    if (page := Path(result.folder) / page_of(test)).exists():
-        state.say(f"report: {page}")
+            state.say(f"\nfolder: {result.folder}")
+            if (page := Path(result.folder) / page_of(test)).exists():
+                state.say(f"report: {page}")
 
 
 class Progress:

@@ -180,7 +180,7 @@ def is_figure(cell: str) -> bool:
     """Whether a cell is a figure, which stays on one line; a sentence that begins with one is wrapped."""
     if len(cell) > _FIGURE_LETTERS_MAX:
         return False
-    return cell[:1].isdigit() or cell[:1] in "-–" or cell == "not measured"
+    return cell[:1].isdigit() or cell[:1] in "+-–" or cell == "not measured"
 
 
 def printable(text: str) -> str:

@@ -8,32 +8,22 @@ failed, but not `<skipped>`, so
 - two cases concern the run itself: that it was completed, and that it is valid. Otherwise they are errors;
 - a failed stability check counts like the bound on all of them: it is skipped if none is required.
 
-The reason is both in the attribute `message` and in the element's text: Jenkins shows the one, GitLab the other.
-
-Names of cases contain no figures, so that a CI system can compare a bound between runs. Characters that XML does not
-allow are removed.
+Names of cases contain no figures, so that a CI system can compare a bound between runs.
 """
 
 from __future__ import annotations
 
-import re
-from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
-from datetime import UTC, datetime
-from typing import Final, Literal
-from xml.etree.ElementTree import Element, SubElement, indent, tostring
+from collections.abc import Iterable, Iterator
+from typing import Final
 
 from squall.errors import ExitCode
 from squall.findings.finding import finding_of
 from squall.metrics.summary_document import Summary
 from squall.record.run import RunRecord
 from squall.record.verdicts import Judgement
-from squall.reports.document import printable
+from squall.reports.junit import Case, Colour, suite_xml
 from squall.reports.wording import notes, verdict_sentence
 from squall.verdict.readiness import STABILITY_CHECKS
-
-Colour = Literal["passed", "failure", "error", "skipped"]
 
 _JUDGED_CODES: Final = frozenset((ExitCode.PASSED, ExitCode.FAILED, ExitCode.INVALID, ExitCode.UNKNOWN))
 """Exit codes of a judgement; any other means an error of the run itself."""
@@ -41,78 +31,49 @@ _JUDGED_CODES: Final = frozenset((ExitCode.PASSED, ExitCode.FAILED, ExitCode.INV
 _CHECKS_MAX: Final = 1_000
 """With more stability checks than this only failed ones have a case, and at most so many."""
 
-_UNFIT: Final = re.compile(r"[^A-Za-z0-9_-]+")
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Case:
-    group: str
-    name: str
-    colour: Colour
-    reason: str = ""
-    said: str = ""
-
 
 def junit_xml(record: RunRecord, summary: Summary) -> bytes:
     """The file: one suite, of one run."""
     judged = summary.verdict.judgements or ()
     cases = [*_of_the_run(record, summary), *map(_of_a_bound, judged), *_of_checks(record, judged)]
-    counted = Counter(case.colour for case in cases)
-    numbers = {
-        "tests": str(len(cases)),
-        "failures": str(counted["failure"]),
-        "errors": str(counted["error"]),
-        "skipped": str(counted["skipped"]),
-    }
-    if summary.duration_s is not None:
-        numbers["time"] = f"{summary.duration_s:.3f}"
-    root = Element("testsuites", {"name": "squall"} | numbers)
-    started = datetime.fromtimestamp(summary.started_wall_ns // 1_000_000_000, tz=UTC)
-    stamp = {"timestamp": started.strftime("%Y-%m-%dT%H:%M:%S")}
-    suite = SubElement(root, "testsuite", {"name": f"squall: {printable(summary.name)}"} | numbers | stamp)
-    _write_properties(suite, record, summary)
-    package = _UNFIT.sub("_", summary.name)
-    used: Counter[tuple[str, str]] = Counter()
-    for case in cases:
-        used[case.group, case.name] += 1
-        again = used[case.group, case.name]
-        name = case.name if again == 1 else f"{case.name} ({again})"
-        _write_case(suite, case, {"classname": f"{package}.{case.group}", "name": name})
-    SubElement(suite, "system-out").text = "\n".join(
-        [printable(verdict_sentence(record, summary)), *notes(record, summary)]
+    return suite_xml(
+        summary.name,
+        cases,
+        started_wall_ns=summary.started_wall_ns,
+        duration_s=summary.duration_s,
+        facts=_facts(record, summary),
+        output=[verdict_sentence(record, summary), *notes(record, summary)],
     )
-    indent(root)
-    return bytes(tostring(root, encoding="utf-8", xml_declaration=True)) + b"\n"
 
 
-def _of_the_run(record: RunRecord, summary: Summary) -> Iterator[_Case]:
+def _of_the_run(record: RunRecord, summary: Summary) -> Iterator[Case]:
     verdict = summary.verdict
     ended = verdict.exit_code is not None and verdict.exit_code in _JUDGED_CODES
     reason = "" if ended else verdict_sentence(record, summary)
     if not ended and verdict.stopped_by:
         reason = f"stopped by: {verdict.stopped_by}"
-    yield _Case(group="run", name="came to its end", colour="passed" if ended else "error", reason=reason)
+    yield Case(group="run", name="came to its end", colour="passed" if ended else "error", reason=reason)
     if verdict.valid is None:
-        yield _Case(group="run", name="is valid", colour="skipped", reason="not judged: there is no verdict")
+        yield Case(group="run", name="is valid", colour="skipped", reason="not judged: there is no verdict")
     elif verdict.valid:
-        yield _Case(group="run", name="is valid", colour="passed", said="; ".join(verdict.warnings or ()))
+        yield Case(group="run", name="is valid", colour="passed", said="; ".join(verdict.warnings or ()))
     else:
         reasons = record.verdict.validity.reasons if record.verdict is not None else ()
-        yield _Case(
+        yield Case(
             group="run", name="is valid", colour="error", reason="; ".join(reasons) or "no reason given"
         )
 
 
-def _of_a_bound(judged: Judgement) -> _Case:
+def _of_a_bound(judged: Judgement) -> Case:
     bound = judged.bound.partition(" (")[0] if judged.source == "readiness" else judged.bound
     text = f"{judged.truth}: {'. '.join(filter(None, (judged.cause or judged.evidence, judged.advice)))}"
     reason = "" if judged.truth == "passed" else text if judged.required else f"not required; {text}"
-    return _Case(
+    return Case(
         group=judged.source, name=f"{judged.name} {bound}", colour=_colour(judged), reason=reason, said=text
     )
 
 
-def _of_checks(record: RunRecord, judged: Iterable[Judgement]) -> Iterator[_Case]:
+def _of_checks(record: RunRecord, judged: Iterable[Judgement]) -> Iterator[Case]:
     """A case for each stability check. Whether a failed one matters depends on the bound on all of them."""
     bounds = (each for each in judged if (each.source, each.name) == ("readiness", STABILITY_CHECKS))
     bound = next(bounds, None)
@@ -123,7 +84,7 @@ def _of_checks(record: RunRecord, judged: Iterable[Judgement]) -> Iterator[_Case
         shown = tuple(each for each in shown if not each.passed)[:_CHECKS_MAX]
     for each in shown:
         required = "" if failed_is != "skipped" else "not required; "
-        yield _Case(
+        yield Case(
             group="stability",
             name=f"check {each.index + 1} of {names.get(each.phase, each.phase)}",
             colour="passed" if each.passed else failed_is,
@@ -139,20 +100,9 @@ def _colour(judged: Judgement) -> Colour:
     return "failure" if judged.truth == "failed" else "error"
 
 
-def _write_case(suite: Element, case: _Case, named: Mapping[str, str]) -> None:
-    element = SubElement(suite, "testcase", {key: printable(value) for key, value in named.items()})
-    if case.colour != "passed":
-        attributes = {"message": printable(case.reason)}
-        if case.colour != "skipped":
-            attributes["type"] = f"squall.{case.group}"
-        SubElement(element, case.colour, attributes).text = attributes["message"]
-    if case.said:
-        SubElement(element, "system-out").text = printable(case.said)
-
-
-def _write_properties(suite: Element, record: RunRecord, summary: Summary) -> None:
+def _facts(record: RunRecord, summary: Summary) -> dict[str, str]:
     verdict = summary.verdict
-    facts = {
+    return {
         "run": summary.run_id,
         "squall": summary.squall_version,
         "seed": str(summary.seed),
@@ -161,7 +111,3 @@ def _write_properties(suite: Element, record: RunRecord, summary: Summary) -> No
         "test_environment": summary.test_environment,
         "command": record.header.command,
     }
-    properties = SubElement(suite, "properties")
-    for name, value in facts.items():
-        if value:
-            SubElement(properties, "property", {"name": name, "value": printable(value)})

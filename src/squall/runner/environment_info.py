@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import platform
+import re
 import resource
 import sys
 import time
 from importlib.metadata import PackageNotFoundError, version
+from pathlib import Path
 from typing import Any
 
 from squall._native import reason_for_sources
@@ -26,6 +28,7 @@ def environment_info(machine: Machine, workers: int, processors: str) -> dict[st
         **{name: _version_of(name) for name in _PACKAGES},
         "hot_path": f"sources: {reason}" if reason else "compiled",
         "system": f"{platform.system()} {platform.release()} {platform.machine()}",
+        "cpu": cpu_model(),
         "cores": machine.cores,
         "processors": processors,
         "workers": workers,
@@ -36,6 +39,16 @@ def environment_info(machine: Machine, workers: int, processors: str) -> dict[st
         "clock": "CLOCK_MONOTONIC",
         "clock_resolution_ns": round(time.get_clock_info("monotonic").resolution * 1e9),
     }
+
+
+def cpu_model() -> str:
+    """The model of the CPU; ARM has only a part number. "unknown" if the system does not name it."""
+    try:
+        text = Path("/proc/cpuinfo").read_text(encoding="utf-8", errors="replace")
+    except OSError:
+        return "unknown"
+    found = re.search(r"^(?:model name|CPU part)\s*: *(.+)", text, re.MULTILINE)
+    return found[1].strip() if found else "unknown"
 
 
 def squall_version() -> str:

@@ -29,15 +29,12 @@ from squall.reports.wording import with_sentence
 from squall.scenario.exchanges import EXCHANGES
 from squall.scenario.models import Tracking
 from squall.statistics.history import History
-from squall.store.folder import write_whole
-from squall.store.log import store_failure
+from squall.store.folder import SUMMARY_FILE, TIME_SERIES_FILE, with_its_folder, write_whole
 from squall.verdict.ramp_checks import RampChecks
 
-SUMMARY_FILE = "summary.json"
 MARKDOWN_FILE = "summary.md"
 CHARTS_FOLDER = "charts"
 HTML_FILE = "report.html"
-TIME_SERIES_FILE = "timeseries.csv"
 TYPES_FILE = "types.csv"
 RESOURCES_FILE = "resources.csv"
 
@@ -76,7 +73,7 @@ def write_all(
         write_resources(record, rows)
         write_whole(folder / RESOURCES_FILE, rows.getvalue().encode())
     if junit is not None:
-        write_whole(_with_its_folder(Path(junit)), junit_xml(record, summary))
+        write_whole(with_its_folder(Path(junit)), junit_xml(record, summary))
 
 
 def write_html(record: RunRecord, summary: Summary, file: Path, history: History | None = None) -> None:
@@ -94,15 +91,7 @@ def _write_markdown(record: RunRecord, summary: Summary, history: History, folde
     report = run_report(RunContext(record=record, summary=summary, history=history), charts)
     write_whole(folder / MARKDOWN_FILE, markdown_of(report, files).encode())
     for name, file in files.items():
-        write_whole(_with_its_folder(folder / file), svg_file(charts[name]).encode())
-
-
-def _with_its_folder(file: Path) -> Path:
-    try:
-        file.parent.mkdir(parents=True, exist_ok=True)
-    except OSError as error:
-        raise store_failure(error, file.parent) from None
-    return file
+        write_whole(with_its_folder(folder / file), svg_file(charts[name]).encode())
 
 
 # --- reading a run back ---

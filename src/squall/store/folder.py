@@ -24,6 +24,8 @@ from squall.store.log import LOG_FILE, holds_a_run, store_failure
 
 RUN_FILE = "run.json"
 VERDICT_FILE = "verdict.json"
+SUMMARY_FILE = "summary.json"
+TIME_SERIES_FILE = "timeseries.csv"
 RESERVE_FILE = "reserve"
 RESERVE_BYTES = 256 << 10
 """More than summary.json, summary.md and the last frames of a run take together."""
@@ -106,6 +108,15 @@ def write_whole(path: Path, content: bytes) -> None:
     except OSError as error:
         partial.unlink(missing_ok=True)
         raise store_failure(error, path) from None
+
+
+def with_its_folder(file: Path) -> Path:
+    """Create the folder of a file, and return the file. Raises `StoreError`: it cannot be created."""
+    try:
+        file.parent.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise store_failure(error, file.parent) from None
+    return file
 
 
 def _sync_folder(folder: Path) -> None:

@@ -55,7 +55,7 @@ def list_runs(root: Path | str) -> list[RunEntry]:
     try:
         known = index.entries()
         current: dict[str, tuple[str, RunEntry]] = {}
-        for folder in _run_folders(base):
+        for folder in run_folders(base):
             stamp = _stamp(folder)
             cached = known.get(folder.name)
             entry = cached[1] if cached is not None and cached[0] == stamp else _read_entry(folder)
@@ -96,7 +96,8 @@ def find_run(entries: Sequence[RunEntry], root: Path | str, text: str) -> Path:
     return Path(fits[0].path)
 
 
-def _run_folders(root: Path) -> Iterator[Path]:
+def run_folders(root: Path) -> Iterator[Path]:
+    """The run folders directly under `root`. Raises `StoreError`: it may not be read."""
     try:
         folders = sorted(entry for entry in root.iterdir() if (entry / LOG_FILE).exists())
     except FileNotFoundError:

@@ -32,7 +32,7 @@ def test_the_flags_are_those_of_all_commands_that_take_them() -> None:
     text = reference_markdown()
     heading = next(line for line in text.splitlines() if line.startswith("## Flags of "))
     assert re.findall(r"`(\w+)`", heading) == [
-        "run", "echo", "connect", "scaling", "capacity", "delivery", "ordering", "acks", "failover", "plan",
+        "run", "echo", "connect", "scaling", "capacity", "delivery", "ordering", "acks", "failover", "compare", "plan",
     ]  # fmt: skip
 
 
