@@ -39,10 +39,10 @@ def find_etcd() -> str:
         raise EnvironmentFailure(f"the bundled cluster needs etcd to keep state: {_INSTALL}")
     version = _version(program)
     # 3.5.0 to 3.5.2 can leave members inconsistent, which would be reported as a bug of the nodes.
-    if not ((3, 4, 23) <= version < (3, 5) or (3, 5, 3) <= version < (4,)):
+    if not ((3, 4, 16) <= version < (3, 5) or (3, 5, 3) <= version < (4,)):
         found = f"is version {'.'.join(map(str, version))}" if version else "does not print its version"
         raise EnvironmentFailure(
-            f"{program} {found}; the bundled cluster needs etcd 3.4.23 or a later 3.x,"
+            f"{program} {found}; the bundled cluster needs etcd 3.4.16 or a later 3.x,"
             f" except 3.5.0 to 3.5.2: {_INSTALL}"
         )
     return program
