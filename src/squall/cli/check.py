@@ -96,13 +96,14 @@ def _utf8_lines(file: Path) -> Iterator[bytes]:
     """Line by line: a history can be much larger than the operations in it."""
     with file.open("rb") as raw:
         stream = gzip.GzipFile(fileobj=raw) if raw.peek(2).startswith(b"\x1f\x8b") else raw
-        is_utf16 = stream.peek(2).startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-        # Bytes that are not UTF-8 pass through, so that the error names their line.
-        with io.TextIOWrapper(stream, "utf-16" if is_utf16 else "utf-8-sig", "surrogateescape") as text:
-            while line := text.readline(_LINE_MAX):
-                if len(line) == _LINE_MAX:
-                    raise ScenarioError(f"a line is longer than {_LINE_MAX >> 20} MiB")
-                yield line.encode("utf-8", "surrogateescape")
+        if stream.peek(2).startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+            with io.TextIOWrapper(stream, "utf-16") as text:
+                yield from map(str.encode, text)
+            return
+        while line := stream.readline(_LINE_MAX):
+            if len(line) == _LINE_MAX:
+                raise ScenarioError(f"a line is longer than {_LINE_MAX >> 20} MiB")
+            yield line.removeprefix(codecs.BOM_UTF8)
 
 
 def _rows(history: History, result: Result) -> Iterator[_Row]:

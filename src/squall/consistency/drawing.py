@@ -31,7 +31,7 @@ def draw(example: Example, width: int = 80) -> list[str]:
         sides = " | ".join(", ".join(map(_text, side)) for side in example.partition.sides)
         lines += textwrap.wrap(f"  partition: {sides}", width, subsequent_indent="    ")
     if left_out := len(example.operations) - len(rows):
-        lines.append(f"  ({left_out:,} earlier operations are not drawn)")
+        lines.append(f"  ({left_out:,} earlier operations are not drawn; `squall check --json` has all)")
     for each in rows:
         left, right = columns[each.start_ns], columns[each.latest_ns]
         is_open = each.latest_ns == math.inf

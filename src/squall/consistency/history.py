@@ -6,11 +6,9 @@ Its file has one JSON object per line, in any order. All times are nanoseconds o
 from __future__ import annotations
 
 import math
-from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from operator import attrgetter
-from sys import intern
 from typing import Any, Final, Literal
 
 import msgspec
@@ -19,6 +17,7 @@ from squall.errors import ScenarioError
 
 FILE: Final = "history.jsonl"
 START: Final = attrgetter("start_ns")
+_SCALARS: Final = (str, int, type(None))
 _EXAMPLE: Final = '{"client": 1, "op": "write", "key": "x", "value": 7, "start_ns": 10, "end_ns": 25}'
 
 
@@ -89,14 +88,6 @@ def encode(entry: Operation | Partition) -> bytes:
     return msgspec.json.encode(entry) + b"\n"
 
 
-def by_key(operations: Iterable[Operation]) -> dict[str | int, list[Operation]]:
-    """The operations of each key."""
-    keys = defaultdict(list)
-    for each in operations:
-        keys[each.key].append(each)
-    return keys
-
-
 def parse(lines: Iterable[bytes]) -> History:
     """The history in these lines of UTF-8, each with its line end.
 
@@ -112,7 +103,6 @@ def parse(lines: Iterable[bytes]) -> History:
                 raise ScenarioError(f"line {number}: {error}", hint=f"a line looks like {_EXAMPLE}") from None
             cut_at = number
     operations, duplicates = _merged(reader.operations)
-    operations.sort(key=START)
     notes = [f"the last line ({cut_at:,}) is not complete and was left out"] if cut_at else []
     if reader.ignored:
         notes.append(f"unknown fields were ignored: {', '.join(map(repr, sorted(reader.ignored)[:10]))}")
@@ -139,28 +129,41 @@ class _Reader:
         self.partitions: dict[object, Partition] = {}
         self.ignored: set[str] = set()
         self._decode = msgspec.json.Decoder(Operation).decode
+        # Equal names and values share one object, which halves the memory.
+        self._shared: dict[Any, Any] = {}
+        self._last_values: dict[str, object] = {}
 
     def add(self, line: bytes) -> None:
         try:
-            operation = self._decode(line)
+            each: Operation | None = self._decode(line)
         except msgspec.DecodeError:
-            if line.strip():
-                self._add_unusual(msgspec.json.decode(line, type=dict[str, Any]))
+            each = self._unusual(msgspec.json.decode(line, type=dict[str, Any])) if line.strip() else None
+        if each is None:
+            return
+        is_usual = each.outcome == "ok" and each.op in ("read", "write") and type(each.value) in _SCALARS
+        if not is_usual or each.end_ns is None or each.end_ns < each.start_ns:
+            _validate(each)
+        shared = self._shared.setdefault
+        key, node, client = str(each.key), each.node, each.client
+        each.key, each.node, each.client = shared(key, key), shared(node, node), shared(client, client)
+        if each.value == (last := self._last_values.get(key)):
+            each.value = last
         else:
-            self._add_operation(operation)
+            self._last_values[key] = each.value
+        self.operations.append(each)
 
-    def _add_unusual(self, fields: dict[str, Any]) -> None:
-        """A partition, or an operation with more or fewer fields than usual."""
+    def _unusual(self, fields: dict[str, Any]) -> Operation | None:
+        """An operation with more or fewer fields than usual; None for a partition, which is added."""
         kind = Partition if fields.get("op") == "partition" else Operation
         for name in fields.keys() - {"op", *kind.__struct_fields__}:
             self.ignored.add(name)
             del fields[name]
         if kind is Partition:
             self._add_partition(msgspec.convert(fields, Partition))
-            return
+            return None
         if fields.get("op") in ("read", "health") and fields.get("outcome", "ok") != "ok":
             fields.setdefault("value", None)
-        self._add_operation(msgspec.convert(fields, Operation))
+        return msgspec.convert(fields, Operation)
 
     def _add_partition(self, partition: Partition) -> None:
         nodes = [node for side in partition.sides for node in side]
@@ -171,20 +174,20 @@ class _Reader:
         if partition.end_ns is not None or identity not in self.partitions:
             self.partitions[identity] = partition
 
-    def _add_operation(self, each: Operation) -> None:
-        _check_times(each)
-        if each.end_ns is None and each.outcome in ("ok", "mismatch"):
-            raise ValueError('`end_ns` is missing; an operation without an answer has "outcome": "unknown"')
-        if each.op == "cas":
-            each.expected = _comparable(each.expected)
-        elif each.outcome == "mismatch":
-            raise ValueError("only a cas can have the outcome mismatch")
-        if each.op != "health":
-            each.value = _comparable(each.value)
-        elif each.outcome == "ok" and not isinstance(each.value, bool):
-            raise ValueError("the `value` of a health check is true or false")
-        each.key, each.node = intern(str(each.key)), intern(each.node)
-        self.operations.append(each)
+
+def _validate(each: Operation) -> None:
+    """Raises `ValueError` if it is wrong; makes its values comparable."""
+    _check_times(each)
+    if each.end_ns is None and each.outcome in ("ok", "mismatch"):
+        raise ValueError('`end_ns` is missing; an operation without an answer has "outcome": "unknown"')
+    if each.op == "cas":
+        each.expected = _comparable(each.expected)
+    elif each.outcome == "mismatch":
+        raise ValueError("only a cas can have the outcome mismatch")
+    if each.op != "health":
+        each.value = _comparable(each.value)
+    elif each.outcome == "ok" and not isinstance(each.value, bool):
+        raise ValueError("the `value` of a health check is true or false")
 
 
 def _check_times(entry: Operation | Partition) -> None:
@@ -194,29 +197,37 @@ def _check_times(entry: Operation | Partition) -> None:
 
 def _comparable(value: object) -> object:
     """Lists, objects and booleans become their JSON in bytes: hashable, and `true` differs from 1."""
-    if isinstance(value, str):
-        return intern(value)
     return msgspec.json.encode(value, order="sorted") if isinstance(value, (list, dict, bool)) else value
 
 
 def _merged(operations: list[Operation]) -> tuple[list[Operation], int]:
-    """Without lines that an answer replaces, and without duplicates; and the number of duplicates."""
+    """Sorted by start, without duplicates and lines that an answer replaces; and the number of duplicates."""
+    operations.sort(key=START)
     kept: list[Operation] = []
-    duplicates = 0
-    for of_key in by_key(operations).values():
-        places: dict[object, int] = {}
-        for each in of_key:
-            identity = each.client, each.start_ns, each.op, each.op in ("write", "cas") and each.value
-            place = places.setdefault(identity, len(kept))
-            if place == len(kept):
-                kept.append(each)
-            elif kept[place] == each:
-                duplicates += 1
-            elif kept[place].outcome == "unknown":
-                kept[place] = each
-            elif each.outcome != "unknown":
-                kept.append(each)
+    places: dict[
+        object, int
+    ] = {}  # in `kept`, of the operations that start at `start_ns`, if there are several
+    start_ns, duplicates = None, 0
+    for each in operations:
+        if each.start_ns != start_ns:
+            start_ns, places = each.start_ns, {}
+            kept.append(each)
+            continue
+        places = places or {_request(kept[-1]): len(kept) - 1}
+        place = places.setdefault(_request(each), len(kept))
+        if place == len(kept):
+            kept.append(each)
+        elif kept[place] == each:
+            duplicates += 1
+        elif kept[place].outcome == "unknown":
+            kept[place] = each
+        elif each.outcome != "unknown":
+            kept.append(each)
     return kept, duplicates
+
+
+def _request(each: Operation) -> object:
+    return each.client, each.op, each.key, each.expected, each.op in ("write", "cas") and each.value
 
 
 def _overlaps(operations: list[Operation]) -> int:

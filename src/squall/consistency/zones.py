@@ -84,6 +84,8 @@ def zones_of(operations: Sequence[Operation]) -> Zones | None:
             zones.unwritten.append(read)
         else:
             zone.reads.append(read)
-            zone.first_end_ns = min(zone.first_end_ns, end_ns)
-            zone.last_start_ns = max(zone.last_start_ns, read.start_ns)
+            if end_ns < zone.first_end_ns:  # noqa: PLR1730 - a call for each read is slower
+                zone.first_end_ns = end_ns
+            if read.start_ns > zone.last_start_ns:  # noqa: PLR1730 - the same
+                zone.last_start_ns = read.start_ns
     return zones
