@@ -1,4 +1,4 @@
-# One verb a job. `make` alone lists them.
+# One target per job. `make` alone lists them.
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
@@ -11,7 +11,7 @@ LOCK = uv pip compile -q --universal --generate-hashes --no-header --no-annotate
 .DEFAULT_GOAL := help
 .PHONY: help setup demo test suite controls check bench lock clean
 
-help:  ## list the verbs
+help:  ## list the targets
 	@grep -hE '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 10
 
 setup: $(STAMP)  ## make .venv with squall and everything to develop it
@@ -29,7 +29,7 @@ test: setup  ## the whole test suite
 suite: setup  ## the load tests in suites/: SCALE=smoke, standard or full
 	@$(BIN)/python -m pytest -q suites --squall-scale $(or $(SCALE),smoke)
 
-controls: setup  ## squall's counts held against an oracle's: every bug of a service, every pair of them; a day's seconds
+controls: setup  ## squall's counts compared with an oracle's: every service bug and pair of bugs; a day-long record
 	@SQUALL_PURE=1 $(BIN)/python -m pytest -q -n 4 --dist worksteal -m "" tests/controls/matrix_of_bugs.py
 	@$(BIN)/python -m pytest -q -n 4 --dist worksteal -m "" tests/controls tests/integration/runner/test_long_run.py
 
@@ -39,11 +39,11 @@ check: setup  ## format, lint, types, import layers, tidy
 bench: setup  ## speed and memory, as ratios to a bare C client
 	@$(BIN)/python -m benchmarks
 
-lock:  ## write requirements/*.txt anew, with uv: what is pinned stays, unless UPGRADE=--upgrade
+lock:  ## regenerate requirements/*.txt with uv; keeps the pinned versions, unless UPGRADE=--upgrade
 	@$(LOCK) -o requirements/run.txt pyproject.toml
 	@$(LOCK) -o requirements/dev.txt -c requirements/run.txt pyproject.toml requirements/dev.in
 
-clean:  ## remove what was made
+clean:  ## remove generated files
 	rm -rf $(VENV) build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis runs
 	find src tests benchmarks \( -name __pycache__ -o -name '*.so' \) -prune -exec rm -rf {} +
 	rm -f src/squall/_built.py

@@ -1,6 +1,6 @@
 """A child process that reports in one line of JSON when it is ready, and ends when its standard input is closed.
 
-Stopping it lets it shut down in order. Because it watches its standard input, it also ends if this process is killed.
+Stopping it lets it shut down gracefully. Because it watches its standard input, it also ends if this process is killed.
 The code that starts a process must stop it.
 """
 
@@ -86,7 +86,7 @@ class Child:
     def leave(self) -> None:
         """Let it go on without this process; it must not end with its standard input."""
         if self._process is not None:
-            self._process.returncode = 0  # nobody will wait for it
+            self._process.returncode = 0  # it is never waited for
         self.stop()
 
     def _report_of(self, process: subprocess.Popen[bytes], errors: IO[bytes]) -> dict[str, Any]:

@@ -195,7 +195,7 @@ def refusal_of(headers: Mapping[str, str], listening_on: str) -> Answer | None:
 
 
 def _is_of_this_machine(host_header: str, listening_on: str) -> bool:
-    """IP addresses are safe, as nobody can map them to another host; of host names only our own are accepted."""
+    """IP addresses are safe, as they cannot be rebound to another host; of host names only our own are accepted."""
     host = (
         host_header.rpartition(":")[0]
         if not host_header.endswith("]") and ":" in host_header

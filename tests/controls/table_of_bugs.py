@@ -31,7 +31,7 @@ What stands in it was counted by an oracle that shares no code with squall, from
 own counts are the same, number by number.
 
 The counters are those of [the definitions](definitions.md), under the names that they have in the record. A dot is zero.
-How often a bug strikes is a share of the deliveries (`cut`: of the messages in; `refuse`: of the upgrades), and behind it
+How often a bug occurs is a share of the deliveries (`cut`: of the messages in; `refuse`: of the upgrades), and behind it
 stand the seconds that one takes which lasts. Times, in the counters with `ns`, are given in milliseconds.
 """
 
@@ -62,7 +62,7 @@ def section(exchange: str) -> str:
         "",
     ]
     if unseen:
-        words = "Not measured, since nobody sees what the service delivers: "
+        words = "Not measured, since squall does not see what the service delivers: "
         lines += [words + ", ".join(f"`{name}`" for name in unseen) + ".", ""]
     return "\n".join(lines)
 

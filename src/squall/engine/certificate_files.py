@@ -46,14 +46,16 @@ def mismatch(content: bytes, wanted: str, *, name: str) -> tuple[str, str] | Non
         return None
     for label in present:
         if label in _FROM_TEXT:
-            return f"is of the kind {label}, which TLS does not take", _FROM_TEXT[label].format(**command)
+            return f"is of the kind {label}, which cannot be used for TLS", _FROM_TEXT[label].format(
+                **command
+            )
     if present:
         others = " and ".join(f"a {label.lower()}" for label in dict.fromkeys(present))
         return f"has no {wanted}, but {others}", ""
     if "BEGIN".encode("utf-16-le") in content:
         return "is PEM saved as UTF-16", "save it as ASCII or UTF-8"
     if b"-----BEGIN" in content:
-        return "is PEM that is cut off: a line BEGIN has no line END", ""
+        return "is truncated PEM: a BEGIN line has no END line", ""
     if (kind := _binary_kind(content)) is not None:
         return f"is {kind}, and PEM is needed", _FROM_BINARY[kind].format(**command)
     return f"has no {wanted}; PEM has a line -----BEGIN {wanted.upper()}-----", ""
@@ -62,14 +64,14 @@ def mismatch(content: bytes, wanted: str, *, name: str) -> tuple[str, str] | Non
 def validity(content: bytes) -> list[tuple[datetime, datetime]]:
     """The validity period of each certificate in a PEM file that OpenSSL has read, in order."""
     blocks = [block for label, block in _BLOCK.findall(content) if label.endswith(b"CERTIFICATE")]
-    return [_span(base64.b64decode(block)) for block in blocks]
+    return [_validity_period(base64.b64decode(block)) for block in blocks]
 
 
-def _span(certificate: bytes) -> tuple[datetime, datetime]:
-    ((_, signed), *_) = _parts(_parts(certificate)[0][1])
-    fields = [part for part in _parts(signed) if part[0] != _VERSION]
+def _validity_period(certificate: bytes) -> tuple[datetime, datetime]:
+    ((_, signed), *_) = _der_elements(_der_elements(certificate)[0][1])
+    fields = [part for part in _der_elements(signed) if part[0] != _VERSION]
     # serial number, algorithm, issuer, validity
-    (since, until) = (_time(*part) for part in _parts(fields[3][1]))
+    (since, until) = (_time(*part) for part in _der_elements(fields[3][1]))
     return since, until
 
 
@@ -85,7 +87,7 @@ def _binary_kind(content: bytes) -> str | None:
     if not content.startswith(b"\x30"):
         return None
     try:
-        (first, value), *others = _parts(_parts(content)[0][1])
+        (first, value), *others = _der_elements(_der_elements(content)[0][1])
     except (IndexError, ValueError):
         return None
     if first == _INTEGER:
@@ -96,7 +98,7 @@ def _binary_kind(content: bytes) -> str | None:
     return "an encrypted key in DER form" if is_key else "a certificate in DER form"
 
 
-def _parts(content: bytes) -> list[tuple[int, bytes]]:
+def _der_elements(content: bytes) -> list[tuple[int, bytes]]:
     """Tag and value of each part of a DER structure, which may be cut off or of indefinite length.
 
     Raises:

@@ -300,7 +300,7 @@ class Connector:
         try:
             while unsent:
                 unsent = unsent[await self._when_possible(by_s, sock, WRITE, sock.send, unsent) :]
-            await self.reader.until(sock.fileno(), READ, by_s)  # to ask before would be in vain
+            await self.reader.until(sock.fileno(), READ, by_s)  # there is nothing to read before that
             while answer is None:
                 came = await self._when_possible(by_s, sock, READ, sock.recv, _READ_AT_ONCE_BYTES)
                 if not came:

@@ -118,7 +118,7 @@ class Coordinator:
         self.compiled = True
         """Whether every worker runs the compiled hot path."""
 
-    # --- the plan ---
+    # --- control of the run ---
 
     async def start(self) -> None:
         """Send the welcome to every worker and wait for its answer.
@@ -138,7 +138,7 @@ class Coordinator:
             await self._receive_hello(channel)
             await channel.send(welcome)
         group = self._group = await asyncio.TaskGroup().__aenter__()
-        self._helpers = [group.create_task(self._watch()), group.create_task(self._spread_stop())]
+        self._helpers = [group.create_task(self._watchdog()), group.create_task(self._forward_stop())]
         for channel in self._channels:
             group.create_task(self._listen(channel))
 
@@ -160,7 +160,7 @@ class Coordinator:
             await channel.send(Begin(order=order, start_monotonic_ns=start_ns, routes=self.routes))
 
     async def steer(self, share: float) -> int:
-        """Let the present phase, an adaptive one, grow by this share of its plan; 0 freezes it.
+        """Let the current phase, an adaptive one, grow by this share of its plan; 0 freezes it.
 
         It takes effect a little later, at the same time in every worker. Returns the level reached by then.
         """
@@ -170,12 +170,12 @@ class Coordinator:
         after = self._profiles[-1] = before.turned((at_ns - start_ns) / 1e9, share)
         level = after.level_at((at_ns - start_ns) / 1e9)
         stretch = before.share / share if share else None
-        await self._tell_all(Steer(at_ns=at_ns, stretch=stretch, level=level))
+        await self._broadcast(Steer(at_ns=at_ns, stretch=stretch, level=level))
         return level
 
     @property
     def ramp(self) -> Adaptive:
-        """The profile of the present phase, with its changes so far."""
+        """The profile of the current phase, with its changes so far."""
         profile = self._profiles[-1]
         if not isinstance(profile, Adaptive):
             raise TypeError(f"{profile.describe()}: only an adaptive ramp is steered")
@@ -218,7 +218,7 @@ class Coordinator:
         """
         self._ending.set()
         if self._stop_ns is None:
-            await self._tell_all(End())
+            await self._broadcast(End())
         try:
             async with asyncio.timeout(self._end_max_s()):
                 while self._live:
@@ -226,7 +226,7 @@ class Coordinator:
                     await self._changed.wait()
         except TimeoutError:
             for worker, channel in self._live.items():
-                self._say("worker_stuck", f"worker {worker} did not end in time and is killed", worker)
+                self._log_event("worker_stuck", f"worker {worker} did not end in time and is killed", worker)
                 channel.kill()
             while self._live:
                 self._changed.clear()
@@ -285,16 +285,16 @@ class Coordinator:
             async with asyncio.timeout(HELLO_MAX_S):
                 hello = await channel.receive()
         except TimeoutError:
-            raise FleetError(f"worker {channel.worker} said nothing for {HELLO_MAX_S:g} s") from None
+            raise FleetError(f"worker {channel.worker} sent nothing for {HELLO_MAX_S:g} s") from None
         if isinstance(hello, Failed):
             raise _error(self._mask(f"worker {channel.worker}: {hello.message}"), hello.exit_code)
         if not isinstance(hello, Hello):
-            words = self._mask(channel.how_it_ended()) or "said something else than hello"
-            raise FleetError(f"worker {channel.worker} did not start: {words}")
+            reason = self._mask(channel.how_it_ended()) or "its first message was not Hello"
+            raise FleetError(f"worker {channel.worker} did not start: {reason}")
         if hello.version != PROTOCOL_VERSION:
             raise FleetError(
                 f"worker {channel.worker} speaks protocol {hello.version}, this squall {PROTOCOL_VERSION}",
-                hint="let all machines have the same version of squall",
+                hint="install the same version of squall on all machines",
             )
         skew_ns = abs(hello.monotonic_ns - channel.clock_offset_ns - self._clock.monotonic_ns())
         if skew_ns > CLOCK_SKEW_MAX_NS:
@@ -316,17 +316,17 @@ class Coordinator:
                 case Report(snapshot=snapshot):
                     self._quiet_s[worker] = 0
                     self._accounts[worker].add(snapshot)
-                    self._give(self._merger.add(self._without_secrets(snapshot)))
+                    self._emit_intervals(self._merger.add(self._without_secrets(snapshot)))
                 case Done(resources_left=count) if self._accounts[worker].final or not self._orders:
                     self.resources_left = _sum(self.resources_left, count)
-                    self._give(self._merger.gone(worker))
-                    return self._left(worker)
+                    self._emit_intervals(self._merger.gone(worker))
+                    return self._remove_worker(worker)
                 case Failed(message=text, exit_code=code):
                     self._failed(_error(self._mask(f"worker {worker}: {text}"), code))
                 case None:
-                    return await self._gone(channel)
+                    return await self._on_worker_died(channel)
                 case Hello() | Done():
-                    self._failed(FleetError(f"worker {worker} said {type(message).__name__} out of turn"))
+                    self._failed(FleetError(f"worker {worker} sent an unexpected {type(message).__name__}"))
                     channel.kill()
 
     def _without_secrets(self, snapshot: Snapshot) -> Snapshot:
@@ -345,32 +345,32 @@ class Coordinator:
         events = [replace(event, text=self._mask(event.text)) for event in snapshot.events]
         return replace(snapshot, connections=connections, events=events)
 
-    async def _gone(self, channel: WorkerChannel) -> None:
+    async def _on_worker_died(self, channel: WorkerChannel) -> None:
         """A worker died: account for its messages and connections, and go on without it if the scenario allows that."""
         await channel.close()
         worker = channel.worker
         self.resources_left = None
         if not self._finished:
-            words = self._mask(channel.how_it_ended()) or "its channel ended"
+            reason = self._mask(channel.how_it_ended()) or "its channel ended"
             if not self._orders:
-                self._failed(FleetError(f"worker {worker} ended before the run began: {words}"))
+                self._failed(FleetError(f"worker {worker} ended before the run began: {reason}"))
             elif not self._accounts[worker].final:
-                self._account_for(worker, words)
-            self._give(self._merger.gone(worker))
-        self._left(worker)
+                self._account_for(worker, reason)
+            self._emit_intervals(self._merger.gone(worker))
+        self._remove_worker(worker)
 
-    def _account_for(self, worker: int, words: str) -> None:
+    def _account_for(self, worker: int, reason: str) -> None:
         """A worker ended before its last report."""
         now_ns = self._lost[worker] = self.now_ns()
         kind, what = ("killed", "was killed") if self.killed else ("worker_lost", "is lost")
-        event = Event(at_ns=now_ns, kind=kind, text=f"worker {worker} {what}: {words}", worker=worker)
+        event = Event(at_ns=now_ns, kind=kind, text=f"worker {worker} {what}: {reason}", worker=worker)
         until_ns = now_ns if self._stop_ns is None else min(now_ns, self._stop_ns)
         account = self._accounts[worker]
         self._add_own(account.lost(event, due_until_ns=until_ns, due=self._due_counts(), orders=self._orders))
         if self._scenario.engine.on_worker_loss == "stop":
             self.stop(f"worker {worker} was lost")
 
-    def _left(self, worker: int) -> None:
+    def _remove_worker(self, worker: int) -> None:
         del self._live[worker]
         if not self._live:
             self._ending.set()
@@ -383,7 +383,7 @@ class Coordinator:
 
     # --- timers ---
 
-    async def _watch(self) -> None:
+    async def _watchdog(self) -> None:
         """Kill a worker that no longer reports: a stopped or stuck process keeps its channel open.
 
         Seconds are counted, not measured, so that a pause of this process does not count against the workers.
@@ -393,15 +393,17 @@ class Coordinator:
             for worker, channel in self._live.items():
                 self._quiet_s[worker] += self._start_ns is not None
                 if self._quiet_s[worker] == SILENCE_MAX_S:
-                    self._say("worker_silent", f"worker {worker} said nothing for {SILENCE_MAX_S} s", worker)
+                    self._log_event(
+                        "worker_silent", f"worker {worker} sent nothing for {SILENCE_MAX_S} s", worker
+                    )
                     channel.kill()
 
-    async def _spread_stop(self) -> None:
+    async def _forward_stop(self) -> None:
         """Pass a stop on at once, even if nothing waits for it."""
         await self._stopping.wait()
-        await self._tell_all(StopSending(reason=self.stopped_by))
+        await self._broadcast(StopSending(reason=self.stopped_by))
 
-    async def _tell_all(self, message: ToWorker) -> None:
+    async def _broadcast(self, message: ToWorker) -> None:
         for channel in list(self._live.values()):
             await channel.send(message)
 
@@ -418,7 +420,7 @@ class Coordinator:
             )
             if missing is not None:
                 self._add_own(missing)
-        self._give(self._merger.finish())
+        self._emit_intervals(self._merger.finish())
 
     def _due_counts(self) -> DueCounts:
         if self._due is None:
@@ -426,13 +428,13 @@ class Coordinator:
         return self._due
 
     def _add_own(self, snapshot: Snapshot) -> None:
-        self._give(self._merger.add(snapshot))
+        self._emit_intervals(self._merger.add(snapshot))
 
-    def _give(self, intervals: list[Interval]) -> None:
+    def _emit_intervals(self, intervals: list[Interval]) -> None:
         for interval in intervals:
             self._sink.accept(interval)
 
-    def _say(self, kind: str, text: str, worker: int) -> None:
+    def _log_event(self, kind: str, text: str, worker: int) -> None:
         self._sink.happened(Event(at_ns=self.now_ns(), kind=kind, text=text, worker=worker))
 
     def _planned(self, at_ns: int) -> int:

@@ -180,9 +180,7 @@ class Merger:
                 new.append(endpoint)
             elif OTHER not in self._endpoints:
                 new.append(OTHER)
-                text = (
-                    f"more than {PLACES_MAX} places: further entry points and nodes are counted as one, other"
-                )
+                text = f"more than {PLACES_MAX} endpoints: further entry points and nodes are counted as one, other"
                 events.append(Event(at_ns=at_ns, kind="places_full", text=text))
             else:
                 continue
@@ -299,7 +297,7 @@ def _samples(snapshots: list[Snapshot]) -> list[WorkerSample]:
 
 
 def _end_of(index: int, snapshots: list[Snapshot]) -> int:
-    """When a second ended, according to its most punctual report."""
+    """When a second ended, according to its earliest report."""
     nominal_ns = (index + 1) * _SECOND_NS
     return min((abs(each.at_ns - nominal_ns), each.at_ns) for each in snapshots)[1]
 

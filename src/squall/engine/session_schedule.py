@@ -78,7 +78,7 @@ class SessionSchedule:
         return closing
 
     def steer(self, turn: Steer) -> list[int]:
-        """The rest of the present phase takes longer from a time on, or does not take place.
+        """Slow down or cancel the rest of the current phase, from a given time.
 
         The sessions that started beyond the level at which the ramp stops: they leave.
         """
@@ -156,8 +156,8 @@ class SessionSchedule:
 
     def _found_arrival_ns(self) -> int | None:
         while True:
-            start_ns, influx = self._arrival_processes[0]
-            offset_s = influx.offset_s(self._arriving)
+            start_ns, arrivals = self._arrival_processes[0]
+            offset_s = arrivals.offset_s(self._arriving)
             is_last = len(self._arrival_processes) == 1
             if offset_s is not None:
                 at_ns = start_ns + round(offset_s * 1e9)

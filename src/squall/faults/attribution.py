@@ -5,7 +5,7 @@
 - **unknown**: explained if the same happened, or if a fault ended the connection that carried the message: a connection
   of its stream, after the message was sent. Possible if only some of the stream's missing messages were sent before
   that, or the time is not known; explained if faults ended as many connections as were dropped.
-  A message that a broken node took along is explained by that fault (`squall.faults.broken_nodes`).
+  A message that was lost with a broken node is explained by that fault (`squall.faults.broken_nodes`).
 - **late**: explained if a fault held the message, or destroyed an attempt of it so that a retry was needed. The rest is
   possible if a fault slowed all traffic, or ended or damaged the message's connection.
 - **duplicated**, **corrupted**: explained, by count, by the copies that faults made and the messages that they corrupted.
@@ -93,7 +93,7 @@ def reconcile(
     lookup = _Lookup(ledger, effects)
     reasons = list(problems)
     if not effects.is_whole:
-        reasons.append(f"only the first {effects.messages_hit:,} messages that faults struck were told apart")
+        reasons.append(f"only the first {effects.messages_hit:,} messages affected by faults were tracked")
     lost, unknown = (lookup.explanation(name, getattr(ledger, name)) for name in _MISSING)
     late, late_open = _late(ledger, effects, spare=effects.messages_hit - lookup.used, doubts=lookup.doubts)
     outcomes = [
@@ -155,7 +155,7 @@ class _Lookup:
         for message, fault, receivers in effects.destroyed(ledger.send_policy_of):
             if message[0] not in whole and message not in seen:
                 self._rest[fault] += receivers
-        for message, fault in effects.taken_along.items():
+        for message, fault in effects.lost_with_node.items():
             if message[0] not in whole and message not in seen:
                 self._rest[fault] += 1
 
@@ -175,7 +175,7 @@ class _Lookup:
         for sequence in range(missing.first, missing.end):
             fault = effects.destroying_fault((missing.stream, sequence), sending)
             self.used += fault is not None
-            fault = fault or effects.taken_along.get((missing.stream, sequence)) or ended
+            fault = fault or effects.lost_with_node.get((missing.stream, sequence)) or ended
             if fault is not None:
                 self._found[outcome][fault] += 1
             elif by_some_fault:

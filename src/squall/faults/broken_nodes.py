@@ -2,7 +2,7 @@
 
 A connection ended with a node if the node that had answered its upgrade was down then. Where that node's name is not one
 of the cluster's (the service names none, or a load balancer is down), the connections count that ended within
-`notice_ns` after the fault took. They took along the messages without an answer that were sent from `NOTICED_NS` before
+`notice_ns` after the fault took effect. Lost with them are the unanswered messages sent from `NOTICED_NS` before
 the node went down; what was sent earlier should have been answered. Pure.
 """
 
@@ -33,7 +33,7 @@ class Downtime:
 
 @dataclass(frozen=True, slots=True)
 class TakenAlong:
-    """A connection that ended with a node, and the numbers of the messages that it took along."""
+    """A connection that ended with a node, and the numbers of the messages lost with it."""
 
     fault: str
     connection: EndedConnection

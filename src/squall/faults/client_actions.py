@@ -164,8 +164,8 @@ def fault_targets(fault: FaultKind, scenario: Scenario, hold_from_ns: int, hold_
     )
 
 
-_NOBODY = -1.0
-_EVERYBODY = 1.0
+_NO_SESSION = -1.0
+_ALL_SESSIONS = 1.0
 
 
 class FaultTargets:
@@ -186,10 +186,10 @@ class FaultTargets:
     def _limit_of(self, share: float, sessions: int) -> float:
         """Sessions whose random number is at most this are hit."""
         if share <= 0 or sessions <= 0:
-            return _NOBODY
+            return _NO_SESSION
         hit = max(1, round(share * sessions))
         if hit >= sessions:
-            return _EVERYBODY
+            return _ALL_SESSIONS
         draws = sorted(unit_draw(self._who, session, 0) for session in range(sessions))
         return float(draws[hit - 1])
 

@@ -136,7 +136,7 @@ class FaultEffects:
         """How many connections the proxies ended, by fault and direction."""
         self.damaged_connections: set[Connection] = set()
         """Connections with corrupted data, which either side may have ended because of it."""
-        self.taken_along: dict[Message, str] = {}
+        self.lost_with_node: dict[Message, str] = {}
         """The messages without an answer on connections that ended with a broken node, with the fault's name."""
         self.ended_with_nodes = 0
         """How many connections were dropped because their node was broken."""
@@ -252,8 +252,8 @@ class FaultEffects:
         if not is_listed:
             self.ended[connection.stream].append((connection.at_ns, fault))
         for number in taken.messages if is_listed else ():
-            if self._has_room(len(self.taken_along)):
-                self.taken_along.setdefault((connection.stream, number), fault)
+            if self._has_room(len(self.lost_with_node)):
+                self.lost_with_node.setdefault((connection.stream, number), fault)
 
     def slows(self, fault: str) -> None:
         """A fault was on that makes messages late without recording which."""
@@ -298,7 +298,7 @@ class FaultEffects:
         found = self._destroyed.get(message)
         return (
             self.delayed.get(message)
-            or self.taken_along.get(message)
+            or self.lost_with_node.get(message)
             or (None if found is None else found[1])
         )
 

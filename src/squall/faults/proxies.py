@@ -27,7 +27,7 @@ from squall.seeds import derive
 CONNECTIONS_PER_PROXY: Final = 8_000
 """With more connections, the run would measure the proxy's event loop or its limit of open files."""
 
-_LOOK_S: Final = 0.2
+_POLL_S: Final = 0.2
 _CHUNK_BYTES: Final = 1 << 20
 
 
@@ -72,7 +72,7 @@ class Proxies:
             self._remove_logs()
             raise
         self._group = await asyncio.TaskGroup().__aenter__()
-        self._watch = self._group.create_task(self._look())
+        self._watch = self._group.create_task(self._poll())
         return self
 
     async def __aexit__(
@@ -148,10 +148,10 @@ class Proxies:
         if bugs := health["bugs"]:
             self.problems.append(f"{which} had {bugs:,} errors of its own, and may have broken connections")
 
-    async def _look(self) -> None:
+    async def _poll(self) -> None:
         """Check whether a proxy has ended by itself."""
         while True:
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_S)
             for number, (entry_point, proxy) in enumerate(self._all()):
                 if number not in self._gone and proxy.ended_with is not None:
                     self._gone.add(number)

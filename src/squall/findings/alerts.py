@@ -1,7 +1,7 @@
 """Alerts: figures of the last seconds that exceed their bounds, raised and cleared during the run. Pure.
 
-docs/reference/definitions.md defines them. That clearing needs two intervals well below the bound keeps a figure near
-it from raising twenty alerts. Alerts are shown and recorded; they are not part of the verdict.
+docs/reference/definitions.md defines them. An alert clears only after two intervals well below its bound, to avoid flapping.
+Alerts are shown and recorded; they are not part of the verdict.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from squall.statistics.formatting import milliseconds
 CLEAR_SHARE: Final = 0.9
 CLEAR_INTERVALS: Final = 2
 
-_NOWHERE: Final[Mapping[str, tuple[int, int]]] = MappingProxyType({})
+_NO_RANGES: Final[Mapping[str, tuple[int, int]]] = MappingProxyType({})
 
 _NS: Final = 1_000_000_000
 _MS: Final = 1_000_000
@@ -37,13 +37,13 @@ class Reading:
 
 @dataclass(slots=True)
 class Hysteresis:
-    """Whether one alert is active; the module explains when."""
+    """The state of one alert: raised above its bound, cleared after `CLEAR_INTERVALS` intervals well below it."""
 
     bound: float
     raised: bool = False
     quiet: int = 0
 
-    def look(self, figure: float | None) -> Literal["raised", "cleared"] | None:
+    def update(self, figure: float | None) -> Literal["raised", "cleared"] | None:
         """Add one interval's figure; returns the change."""
         if figure is None:
             return None
@@ -64,9 +64,9 @@ class AlertWatch:
     def __init__(self, monitoring: Monitoring) -> None:
         self._interval_ns = round(monitoring.interval * _NS)
         self._alerts = {name: Hysteresis(bound) for name, bound in bounds_of(monitoring.alerts).items()}
-        self._stretch = _AlertInterval()
+        self._window = _AlertWindow()
         self._held = 0
-        self._second = _AlertInterval()
+        self._second = _AlertWindow()
         self._held_last = 0
         self._until: dict[str, int] = {}
         """For alerts that are raised: the end of the last second above the bound."""
@@ -74,27 +74,25 @@ class AlertWatch:
     def sampled(self, sample: ResourceSample) -> None:
         """Add one sample of a watched machine; only the target's count."""
         if sample.role == "target":
-            self._stretch.target[sample.source] = self._second.target[sample.source] = sample
+            self._window.target[sample.source] = self._second.target[sample.source] = sample
 
     def add(self, interval: Interval) -> list[Event]:
         """Add one second; returns the events of alerts that are raised and cleared."""
-        stretch = self._stretch
-        stretch.add(interval)
+        window = self._window
+        window.add(interval)
         self._note_above(interval)
-        if interval.at_ns < stretch.start_ns + self._interval_ns:
+        if interval.at_ns < window.start_ns + self._interval_ns:
             return []
-        readings = stretch.readings(self._held)
+        readings = window.readings(self._held)
         self._held = interval.held
         # A second that ends late must not shift all later ones.
-        self._stretch = _AlertInterval(
-            interval.at_ns - (interval.at_ns - stretch.start_ns) % self._interval_ns
-        )
-        return self.look(interval.at_ns, readings, stretch.above)
+        self._window = _AlertWindow(interval.at_ns - (interval.at_ns - window.start_ns) % self._interval_ns)
+        return self.update(interval.at_ns, readings, window.above)
 
     def finish(self) -> list[Event]:
         """At the end of the run, clear the alerts whose last value was well below the bound."""
         events = []
-        readings = self._stretch.readings(self._held)
+        readings = self._window.readings(self._held)
         for name, until_ns in self._until.items():
             alert, reading = self._alerts[name], readings.get(name)
             is_over = alert.quiet > 0 if reading is None else reading.figure <= alert.bound * CLEAR_SHARE
@@ -115,12 +113,12 @@ class AlertWatch:
             begin_ns, end_ns = second.start_ns, interval.at_ns
             if name == "connection_latency":
                 begin_ns, end_ns = second.slow_span(interval, alert.bound * _MS)
-            before = self._stretch.above.get(name, (begin_ns, end_ns))
-            self._stretch.above[name] = (min(before[0], begin_ns), max(before[1], end_ns))
-        self._second, self._held_last = _AlertInterval(interval.at_ns), interval.held
+            before = self._window.above.get(name, (begin_ns, end_ns))
+            self._window.above[name] = (min(before[0], begin_ns), max(before[1], end_ns))
+        self._second, self._held_last = _AlertWindow(interval.at_ns), interval.held
 
-    def look(
-        self, at_ns: int, readings: dict[str, Reading], above: Mapping[str, tuple[int, int]] = _NOWHERE
+    def update(
+        self, at_ns: int, readings: dict[str, Reading], above: Mapping[str, tuple[int, int]] = _NO_RANGES
     ) -> list[Event]:
         """Compare an interval's figures with the bounds; returns the events.
 
@@ -129,7 +127,7 @@ class AlertWatch:
         events = []
         for name, alert in self._alerts.items():
             reading = readings.get(name)
-            change = alert.look(None if reading is None else reading.figure)
+            change = alert.update(None if reading is None else reading.figure)
             if reading is None:
                 continue
             begin_ns, end_ns = above.get(name, (at_ns, at_ns))
@@ -155,8 +153,8 @@ class AlertWatch:
 
 
 @dataclass(slots=True)
-class _AlertInterval:
-    """The figures of the present interval of the alerts."""
+class _AlertWindow:
+    """The values collected in the current alert interval."""
 
     start_ns: int = 0
     dropped: int = 0
@@ -205,10 +203,10 @@ class _AlertInterval:
         if latencies:
             mean_ms, name = max(latencies)
             readings["connection_latency"] = Reading(mean_ms, f"mean {name} {milliseconds(mean_ms)}")
-        there = held + self.established
-        if there:
-            words = f"{number(self.dropped)} of {number(there)} connections dropped"
-            readings["connection_drop_rate"] = Reading(self.dropped / there, words)
+        connections = held + self.established
+        if connections:
+            words = f"{number(self.dropped)} of {number(connections)} connections dropped"
+            readings["connection_drop_rate"] = Reading(self.dropped / connections, words)
         for name, shares in (
             ("memory_usage", {source: each.memory_share for source, each in self.target.items()}),
             ("cpu_usage", {source: each.cpu_share for source, each in self.target.items()}),

@@ -47,13 +47,13 @@ EACH_MAX: Final = 5
 
 def find_anomalies(history: History) -> list[Finding]:
     """All anomalies, in order of time."""
-    slow_places = list(_slow_places(history))
+    slow_endpoints = list(_slow_endpoints(history))
     findings = [
         *_silences(history),
         *_slow(history),
         *_drops(history),
-        *slow_places,
-        *_slow_spells(history, {each.what for each in slow_places}),
+        *slow_endpoints,
+        *_slow_spells(history, {each.what for each in slow_endpoints}),
     ]
     return sorted(findings, key=lambda each: (each.start_s, each.kind))
 
@@ -167,15 +167,15 @@ def _held_again(held: Floats, planned: Floats, start: int, before: float | None)
     return start + int(seconds[0]) if len(seconds) else None
 
 
-def _slow_places(history: History) -> Iterator[Finding]:
+def _slow_endpoints(history: History) -> Iterator[Finding]:
     phases, end_ns = _held(history)
     if len(history.place_numbers) < 2 or not phases:
         return
     start_ns = phases[0].start_ns
-    by_place = {number: _answers_of(history, number, phases) for number in history.place_numbers}
-    for number, mine in by_place.items():
+    by_endpoint = {number: _answers_of(history, number, phases) for number in history.place_numbers}
+    for number, mine in by_endpoint.items():
         others = Distribution()
-        for other, theirs in by_place.items():
+        for other, theirs in by_endpoint.items():
             if other != number:
                 others.merge(theirs)
         median_ns, usual_ns = mine.quantile_ns(0.5), others.quantile_ns(0.5)

@@ -1,9 +1,9 @@
-"""Keeps the processors of this machine from going idle during a run, where the system allows it.
+"""Keeps the CPUs of this machine from going idle during a run, where the system allows it.
 
-A processor without work between two messages goes to sleep, and takes time to wake: some hundred microseconds from the
-deep states of real hardware, milliseconds on a virtual machine, whose host gives the processor to others meanwhile.
+A CPU without work between two messages goes to sleep, and takes time to wake: some hundred microseconds from the
+deep states of real hardware, milliseconds on a virtual machine, whose host gives the CPU to others meanwhile.
 squall would measure that as its own lag and as latency of the target. Linux accepts a limit for the wake-up time for as
-long as a file stays open (`Documentation/power/pm_qos_interface.rst`); with 0 µs an idle processor polls. The limit
+long as a file stays open (`Documentation/power/pm_qos_interface.rst`); with 0 µs an idle CPU polls. The limit
 ends with this process.
 """
 
@@ -21,7 +21,7 @@ _WAKE_MAX_US: Final = struct.pack("=i", 0)
 
 
 class CpuIdleInhibitor:
-    """A context manager: inside, processors do not go idle, if that is wanted and the system allows it."""
+    """A context manager: inside, CPUs do not go idle, if that is wanted and the system allows it."""
 
     def __init__(self, *, wanted: bool = True, device: Path = DEVICE) -> None:
         self._wanted = wanted
@@ -51,7 +51,7 @@ class CpuIdleInhibitor:
 
 
 def reason_against(device: Path = DEVICE) -> str:
-    """Why processors cannot be kept from going idle; empty if they can, which is tried for a moment."""
+    """Why CPUs cannot be kept from going idle; empty if they can, which is tried for a moment."""
     try:
         os.close(_opened(device))
     except OSError as error:

@@ -150,7 +150,7 @@ _RESERVED: Final = Path("/proc/sys/net/ipv4/ip_local_reserved_ports")
 _IP_LOCAL_PORT_RANGE: Final = 51
 _WIDTH: Final = 256
 """Ports of a part: few to search, and enough that a part is hardly ever full before the others."""
-_ROOMY: Final = 1 / 3
+_SPARSE_SHARE: Final = 1 / 3
 """The share of the range up to which the system chooses the ports."""
 
 
@@ -183,7 +183,7 @@ class LocalPorts:
 
     def __init__(self, ports: tuple[int, int] | None, *, sharing: float = 1, width: int = _WIDTH) -> None:
         first, last = ports or (1, 0)
-        self._roomy_until = (last - first + 1) * _ROOMY / sharing
+        self._sparse_until = (last - first + 1) * _SPARSE_SHARE / sharing
         self._parts = [
             _option(begin, min(begin + width - 1, last)) for begin in range(first, last + 1, width)
         ]
@@ -194,7 +194,7 @@ class LocalPorts:
 
         Returns whether it is restricted.
         """
-        if there < self._roomy_until or not self._parts:
+        if there < self._sparse_until or not self._parts:
             return False
         self._next += 1
         try:

@@ -144,12 +144,12 @@ def is_local(host: str, machine: Machine) -> bool:
 
 
 def _addresses(demand: Demand, machine: Machine) -> Problem | None:
-    unfit = [address for address in demand.source_addresses if address in machine.unbindable]
-    if not unfit:
+    unbindable = [address for address in demand.source_addresses if address in machine.unbindable]
+    if not unbindable:
         return None
     return Problem(
-        f"no socket can be bound to the source address {', '.join(unfit)}",
-        "leave out of source_addresses what is not an address of this machine, or add it to an interface",
+        f"no socket can be bound to the source address {', '.join(unbindable)}",
+        "remove it from source_addresses, or add it to an interface of this machine",
     )
 
 

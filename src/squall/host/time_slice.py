@@ -1,6 +1,6 @@
-"""Lets a worker get the processor soon after it wakes, on a machine that has other work too.
+"""Lets a worker get the CPU soon after it wakes, on a machine that has other work too.
 
-Linux gives each thread a processor for some milliseconds at a time, and a message that is due meanwhile is late. A thread
+Linux gives each thread a CPU for some milliseconds at a time, and a message that is due meanwhile is late. A thread
 that asks for a shorter slice waits less, and gets no larger share (EEVDF, since Linux 6.12; older kernels ignore it). No
 permission is needed.
 """

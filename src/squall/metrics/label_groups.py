@@ -62,7 +62,7 @@ def message_parts(totals: Totals, *, most: int) -> Iterator[LabelGroup]:
     """By `population`, `type` and `phase`."""
     cells = (
         ((totals.populations[population], totals.type_name(population, kind), _phase(totals, phase)), cell)
-        for (population, phase, kind, _place), cell in totals.message_cells.items()
+        for (population, phase, kind, _endpoint), cell in totals.message_cells.items()
     )
     for labels, messages in _grouped(cells, MessageTotals, most).items():
         yield LabelGroup(
@@ -86,7 +86,7 @@ def connection_parts(totals: Totals, *, most: int) -> Iterator[LabelGroup]:
     """By `population` and `phase`."""
     cells = (
         ((totals.populations[population], _phase(totals, phase)), cell)
-        for (population, phase, _place), cell in totals.connection_cells.items()
+        for (population, phase, _endpoint), cell in totals.connection_cells.items()
     )
     for labels, connections in _grouped(cells, ConnectionTotals, most).items():
         yield LabelGroup(

@@ -114,7 +114,7 @@ def summarise(header: RunHeader, phases: Sequence[Phase], totals: Totals, verdic
         throughput=_throughput(whole),
         phases=[_phase(totals, phase) for phase in phases],
         populations=_populations(totals, phases, header, latency_of),
-        places=_places(totals),
+        places=_endpoints(totals),
         workers=_workers(totals),
         stability=_stability(totals),
         resources=_resources(totals, phases),
@@ -400,7 +400,7 @@ def _push(totals: Totals, phases: Sequence[Phase], pushing: list[str], populatio
     return push_figures(totals, phases, _percentiles(delay), population)
 
 
-def _places(totals: Totals) -> list[PlaceSummary]:
+def _endpoints(totals: Totals) -> list[PlaceSummary]:
     summaries = []
     for endpoint in totals.places:
         selection = Selection(entry_point=endpoint.entry_point, node=endpoint.node)

@@ -47,7 +47,7 @@ FORCED_KEPT: Final = 500
 
 _NS: Final = 1_000_000_000
 _ANY: Final = range(1 << 62)
-"""Every number of a population, phase or place."""
+"""Every number of a population, phase or endpoint."""
 _OUTSIDE_MAX: Final = 0.1
 """The share of a second that may lie outside of a phase for the second to count as one of it: reports are slightly late."""
 
@@ -289,12 +289,12 @@ class Totals:
 
     @property
     def message_cells(self) -> Mapping[tuple[int, int, int, int], MessageTotals]:
-        """The cells by the numbers of population, phase, type and place, in the order in which they occurred."""
+        """The cells by the numbers of population, phase, type and endpoint, in the order in which they occurred."""
         return self._messages
 
     @property
     def connection_cells(self) -> Mapping[tuple[int, int, int], ConnectionTotals]:
-        """The cells by the numbers of population, phase and place, in the order in which they occurred."""
+        """The cells by the numbers of population, phase and endpoint, in the order in which they occurred."""
         return self._connections
 
     def level(self, selection: Selection = EVERYTHING) -> Level:
@@ -433,7 +433,7 @@ class Totals:
         return [pace for phase, pace in self._paces.items() if phases is None or phase in phases]
 
     def _selected(self, selection: Selection) -> tuple[Container[int], Container[int], Container[int]]:
-        """The numbers of the selected populations, phases and places."""
+        """The numbers of the selected populations, phases and endpoints."""
         populations: Container[int] = _ANY
         endpoints: Container[int] = _ANY
         if selection.population is not None:

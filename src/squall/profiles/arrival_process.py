@@ -3,7 +3,7 @@
 The rate of arrivals follows the shape of the load: where the shape says n connections, n / S sessions arrive per
 second, S being how long one stays on average. By Little's law (n = rate · S) that is the rate at which n are there
 in the long run. A(t), the arrivals up to an offset, is its integral; **session g arrives when A reaches g + 1**,
-so that exactly floor(A(t)) have arrived, evenly spaced at every rate. Whoever knows the shape knows who comes when.
+so that exactly floor(A(t)) have arrived, evenly spaced at every rate. The shape alone determines each arrival time.
 
 After its duration a shape goes on at its last level, until the next phase takes over and goes on counting.
 """

@@ -140,7 +140,7 @@ class Shape(ABC):
 
     @abstractmethod
     def _levels(self) -> Levels:
-        """The staircase, computed anew."""
+        """The staircase, without the cache."""
 
     @cached_property
     def levels(self) -> Levels:

@@ -2,7 +2,7 @@
 
 Times are whole nanoseconds since the run's start, on the coordinator's clock. The due times of a session
 are a fixed set of points (its *grid*), a pure function of the seed, the session and the rate; which of them
-become messages (from the first accepted upgrade on, until a planned end or a stop) is decided by whoever
+become messages (from the first accepted upgrade on, until a planned end or a stop) is decided by the code that
 sends, and counted here. Intervals are half-open: [from, until).
 
 **Uniform** (`UniformArrivals`): session g is due at phase(g) + k · period, k = 0, 1, …, where
@@ -150,7 +150,7 @@ class PoissonArrivals:
         self.step_ns = 0
         self.block_ns = BLOCK_PERIODS * self.period_ns
         self._count_seed = derive(seed, "arrivals.poisson.count")
-        self._place_seed = derive(seed, "arrivals.poisson.place")
+        self._offset_seed = derive(seed, "arrivals.poisson.place")
 
     def points(self, session: int, block: int) -> list[int]:
         """The due times in [block · block_ns, (block + 1) · block_ns), ascending.
@@ -160,7 +160,7 @@ class PoissonArrivals:
         count = bisect_right(_POISSON_CDF, unit_draw(self._count_seed, session, block))
         begin, first_draw = block * self.block_ns, block * _DRAWS_PER_BLOCK
         draws = range(first_draw, first_draw + count)
-        offsets_ns = {(word_draw(self._place_seed, session, index) * self.block_ns) >> 64 for index in draws}
+        offsets_ns = {(word_draw(self._offset_seed, session, index) * self.block_ns) >> 64 for index in draws}
         return [begin + offset_ns for offset_ns in sorted(offsets_ns)]
 
     def due_at_or_after(self, session: int, t_ns: int) -> int:

@@ -1,15 +1,15 @@
-"""Who does what: a worker's exact share of the connections, and a population's.
+"""Splits the sessions exactly over workers and populations.
 
 **Workers.** Session g belongs to worker g mod workers. Whatever the level, the shares add up to it, and no
 two workers differ by more than one connection.
 
-**Populations.** Sessions are dealt to the populations in proportion to their weights, evenly at every
+**Populations.** Sessions are assigned to the populations in proportion to their weights, evenly at every
 level. With w_i the weights reduced by their common divisor, and W their sum, each cycle of W sessions holds
 exactly w_i of population i: give the wanted numbers of connections as weights, and at their sum each
 population has exactly its number. Within the first cycle the number of a population's sessions differs from
 its share of the level by less than one: each session goes to the population whose next one is due soonest
 (earliest deadline first; Baruah, Cohen, Plaxton, Varvel: Proportionate Progress, Algorithmica 15, 1996).
-Each later cycle is the first one, turned by an amount of its own, and the difference stays below two; turned,
+Each later cycle is the first one, rotated by its own offset, and the difference stays below two; rotated,
 because a cycle that repeats in step with the workers would give one worker all sessions of a population.
 
 Pure functions of indices: nothing here depends on how many workers there are, or on a seed.
@@ -61,9 +61,9 @@ class PopulationSplit:
         divisor = gcd(*weights)
         self._weights = tuple(weight // divisor for weight in weights)
         self._cycle = sum(self._weights)
-        self._dealt: list[int] = []  # slot of the first cycle → population
+        self._assigned: list[int] = []  # slot of the first cycle → population
         self._slots: list[list[int]] = [[] for _ in weights]  # population → its slots, ascending
-        self._dealer = _dealt_by_deadline(self._weights, self._cycle)
+        self._assignments = _assigned_by_deadline(self._weights, self._cycle)
 
     def population_of(self, session: int) -> int:
         """The population of a session.
@@ -74,9 +74,9 @@ class PopulationSplit:
         if session < 0:
             raise ValueError(f"there is no session {session}")
         cycle, position = divmod(session, self._cycle)
-        slot = (position + self._turn(cycle)) % self._cycle
-        self._deal(slot + 1)
-        return self._dealt[slot]
+        slot = (position + self._rotation(cycle)) % self._cycle
+        self._assign(slot + 1)
+        return self._assigned[slot]
 
     def position_of(self, session: int) -> tuple[int, int]:
         """The population of a session, and its index within that population, counted from 0."""
@@ -94,27 +94,27 @@ class PopulationSplit:
         cycle, rest = divmod(level, self._cycle)
         if rest == 0:
             return cycle * self._weights[population]
-        turn = self._turn(cycle)
-        self._deal(min(turn + rest, self._cycle))
+        rotation = self._rotation(cycle)
+        self._assign(min(rotation + rest, self._cycle))
         slots, weight = self._slots[population], self._weights[population]
-        before, after = bisect_left(slots, turn), bisect_left(slots, turn + rest)
-        if turn + rest > self._cycle:
-            after = weight + bisect_left(slots, turn + rest - self._cycle)
+        before, after = bisect_left(slots, rotation), bisect_left(slots, rotation + rest)
+        if rotation + rest > self._cycle:
+            after = weight + bisect_left(slots, rotation + rest - self._cycle)
         return cycle * weight + after - before
 
     def counts(self, level: int) -> tuple[int, ...]:
         """How many of the first `level` sessions belong to each population; they add up to the level."""
         return tuple(self.count(population, level) for population in range(len(self._weights)))
 
-    def _turn(self, cycle: int) -> int:
+    def _rotation(self, cycle: int) -> int:
         return int(mix64(cycle) % self._cycle)  # 0 for the first cycle, as the mixer maps 0 to 0
 
-    def _deal(self, slots: int) -> None:
+    def _assign(self, slots: int) -> None:
         """Work the first cycle out up to `slots`."""
-        while len(self._dealt) < slots:
-            population = next(self._dealer)
-            self._slots[population].append(len(self._dealt))
-            self._dealt.append(population)
+        while len(self._assigned) < slots:
+            population = next(self._assignments)
+            self._slots[population].append(len(self._assigned))
+            self._assigned.append(population)
 
 
 @lru_cache(maxsize=64)
@@ -122,20 +122,20 @@ def _split(weights: tuple[int, ...]) -> PopulationSplit:
     return PopulationSplit(weights)
 
 
-def _dealt_by_deadline(weights: tuple[int, ...], cycle: int) -> Iterator[int]:
+def _assigned_by_deadline(weights: tuple[int, ...], cycle: int) -> Iterator[int]:
     """The population of slot 0, 1, …, of the first cycle.
 
     The j-th session (from 0) of population i may come from slot floor(j · cycle / w_i) on, and must not
     come later than just before slot ceil((j + 1) · cycle / w_i); of those that may come, the most urgent
     one does.
     """
-    may_come = [(0, population, 0) for population in range(len(weights))]
-    urgent: list[tuple[int, int, int]] = []
+    waiting = [(0, population, 0) for population in range(len(weights))]
+    eligible: list[tuple[int, int, int]] = []
     for slot in range(cycle):
-        while may_come and may_come[0][0] <= slot:
-            _, population, index = heapq.heappop(may_come)
+        while waiting and waiting[0][0] <= slot:
+            _, population, index = heapq.heappop(waiting)
             deadline = -(-(index + 1) * cycle // weights[population])
-            heapq.heappush(urgent, (deadline, population, index))
-        _, population, index = heapq.heappop(urgent)
-        heapq.heappush(may_come, ((index + 1) * cycle // weights[population], population, index + 1))
+            heapq.heappush(eligible, (deadline, population, index))
+        _, population, index = heapq.heappop(eligible)
+        heapq.heappush(waiting, ((index + 1) * cycle // weights[population], population, index + 1))
         yield population

@@ -71,28 +71,28 @@ class Opening:
 
     def __init__(self, script: OpeningScript) -> None:
         self._script = script
-        self._place = 0
+        self._step_index = 0
 
     def begin(self, at_ns: int) -> Turn:
         """The connection is established."""
         messages: list[str] = []
-        while self._place < len(self._script):
-            step = self._script[self._place]
+        while self._step_index < len(self._script):
+            step = self._script[self._step_index]
             if step.send is not None:
                 messages.append(self._script.text(step.send, at_ns))
             if step.expect:
                 return Turn(tuple(messages), wait_s=step.timeout_s)
-            self._place += 1
+            self._step_index += 1
         return Turn(tuple(messages), is_over=True)
 
     def read(self, frame: Frame) -> Turn | None:
         """The result of a message for the opening; None: none."""
-        step, heard = self._script[self._place], ReceivedMessage(frame)
-        if meets_any(heard, step.refuse):
+        step, received = self._script[self._step_index], ReceivedMessage(frame)
+        if meets_any(received, step.refuse):
             return Turn(failed=self._named("refused"))
-        if not meets_all(heard, step.expect):
+        if not meets_all(received, step.expect):
             return None
-        self._place += 1
+        self._step_index += 1
         return self.begin(frame.at_ns)
 
     def late(self) -> str:
@@ -100,4 +100,4 @@ class Opening:
         return self._named("timeout")
 
     def _named(self, word: str) -> str:
-        return word if len(self._script) == 1 else f"{word}_at_step_{self._place + 1}"
+        return word if len(self._script) == 1 else f"{word}_at_step_{self._step_index + 1}"

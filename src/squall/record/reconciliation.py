@@ -21,6 +21,7 @@ class FaultAccount(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     kind: str
     deeds: dict[str, int] = {}
+    """Counts by action, such as `dropped` or `delayed`."""
 
 
 class Unexplained(msgspec.Struct, frozen=True, kw_only=True):
@@ -33,8 +34,8 @@ class Unexplained(msgspec.Struct, frozen=True, kw_only=True):
 class Explanation(msgspec.Struct, frozen=True, kw_only=True):
     """One outcome of the messages. `by_fault` has how many of the explained ones each fault is known to have caused.
 
-    `basis` number: each message was looked up by its stream and number. count: some were not listed, and are compared
-    with the faults by count.
+    With `basis="number"` each message was looked up by its stream and number. With `"count"` some were not
+    listed, and are compared with the faults by count.
     """
 
     outcome: LossOutcome
@@ -79,4 +80,4 @@ class Reconciliation(msgspec.Struct, frozen=True, kw_only=True):
     errors_by_faults: int = 0
     """How many of all those errors faults caused at least: one for each connection that they ended."""
     errors_by_faults_most: int = 0
-    """And at most."""
+    """The upper bound of `errors_by_faults`."""

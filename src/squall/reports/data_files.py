@@ -2,7 +2,7 @@
 sample.
 
 Every figure of a row of the time series is the change in that second, except the levels (`planned`, `held`, `blocked`,
-`generator_rss_mb`). An empty cell was not measured: a latency in a second without a response, a processor time without
+`generator_rss_mb`). An empty cell was not measured: a latency in a second without a response, a CPU time without
 an earlier value. `response` counts from the intended send, `service` from the actual one, `lag` is the difference.
 `t_s` is the end of the second, since the start of the run.
 """
@@ -166,7 +166,7 @@ def _generator(interval: Interval, before: Interval | None) -> dict[str, Cell]:
 
 
 def _cores(interval: Interval, before: Interval | None) -> float | None:
-    """Processor seconds per second of the workers with a value at both ends; None without such a worker."""
+    """CPU seconds per second of the workers with a value at both ends; None without such a worker."""
     if before is None or interval.at_ns <= before.at_ns:
         return None
     at_first = _by_worker(before.workers)

@@ -1,6 +1,6 @@
 """The summary that a run prints at its end and `squall show` prints again: the verdict first, then the report's sections.
 
-Only what is brief, with the number of further lines where a list is long: summary.json and the pages have everything.
+It shows only the blocks marked `brief`, and truncates long lists; summary.json and the pages have everything.
 The text is the same with and without colours.
 """
 
@@ -35,7 +35,7 @@ _STYLES: Final = {
 def terminal_report(record: RunRecord, summary: Summary, *, width: int = WIDTH) -> Text:
     """The report as Rich text; `.plain` of it is the same without colours.
 
-    `width` is that of the terminal; nothing is written wider than `WIDTH`, nor in less than `_WIDTH_MIN` columns.
+    `width` is the terminal's; it is clamped to the range from `_WIDTH_MIN` to `WIDTH`.
     """
     columns = max(_WIDTH_MIN, min(width, WIDTH))
     report = run_report(RunContext(record=record, summary=summary))

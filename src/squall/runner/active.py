@@ -333,7 +333,7 @@ class ActiveRun:
         self.coordinator = await self._workers.enter_async_context(coordinator)
         await self.coordinator.start()
         folder = create_run_folder(scenario.outputs.out, scenario.name, wall_ns)
-        self.header = self._header(folder, wall_ns, run_number, workers=len(channels), processors=awake.words)
+        self.header = self._header(folder, wall_ns, run_number, workers=len(channels), cpu_idle=awake.words)
         faults = FaultController(scenario, folder, coordinator, self.recording.happened, self._clock)
         self.faults = await self._workers.enter_async_context(faults)
         coordinator.routes = faults.routes
@@ -372,7 +372,7 @@ class ActiveRun:
                 view.finish()
 
     def _header(
-        self, folder: Path, wall_ns: int, run_number: int, *, workers: int, processors: str
+        self, folder: Path, wall_ns: int, run_number: int, *, workers: int, cpu_idle: str
     ) -> RunHeader:
         scenario = self.plan.scenario
         return RunHeader(
@@ -387,7 +387,7 @@ class ActiveRun:
             populations=list(self.totals.populations),
             types=[list(names) for names in self.totals.types],
             plan=plan_lines(self.plan),
-            environment=environment_info(self._machine, workers, processors),
+            environment=environment_info(self._machine, workers, cpu_idle),
             command=self._command,
         )
 

@@ -18,8 +18,8 @@ from squall.seeds import mix64
 _PACKAGES = ("picows", "uvloop", "aiofastnet", "msgspec", "numpy", "xxhash")
 
 
-def environment_info(machine: Machine, workers: int, processors: str) -> dict[str, Any]:
-    """The environment of a run, as plain data; `processors` describes whether they may go idle."""
+def environment_info(machine: Machine, workers: int, cpu_idle: str) -> dict[str, Any]:
+    """The environment of a run, as plain data; `cpu_idle` describes whether the CPUs may go idle."""
     reason = reason_for_sources()
     return {
         "python": platform.python_version(),
@@ -30,7 +30,7 @@ def environment_info(machine: Machine, workers: int, processors: str) -> dict[st
         "system": f"{platform.system()} {platform.release()} {platform.machine()}",
         "cpu": cpu_model(),
         "cores": machine.cores,
-        "processors": processors,
+        "processors": cpu_idle,
         "workers": workers,
         "memory_available_bytes": machine.memory_bytes,
         "files_max": list(resource.getrlimit(resource.RLIMIT_NOFILE)),

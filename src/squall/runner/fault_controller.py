@@ -179,7 +179,7 @@ class FaultController:
         return reconcile(_ledger(self._scenario, totals), effects, kinds, problems)
 
     def _add_nodes(self, effects: FaultEffects, totals: Totals) -> None:
-        """What the broken nodes took along, and which faults made a node slow without ending its connections."""
+        """What was lost with the broken nodes, and which faults made a node slow without ending its connections."""
         cluster = self._scenario.cluster
         if cluster is None:
             return
@@ -209,7 +209,7 @@ class FaultController:
 
     def _lost(self, words: str) -> None:
         """A proxy ended by itself: sessions can no longer reach the service."""
-        self._problems.append(f"{words}: what it did behind its last entry is not known")
+        self._problems.append(f"{words}: what it did after its last entry is not known")
         self._failed(EnvironmentFailure(words, hint="the run ends with what it has"))
 
     def _failed(self, error: SquallError) -> None:

@@ -198,7 +198,7 @@ class PerformanceMonitor:
         """Compare the recorded figures of an interval with the thresholds, and begin another."""
         group, self._group = self._group, []
         at_ns = round((group[-1].timestamp - self._first_s) * _NS)
-        for event in self._watch.look(at_ns, _readings(group)):
+        for event in self._watch.update(at_ns, _readings(group)):
             self._alerts.add(event)
 
 
@@ -241,7 +241,7 @@ def _readings(group: Sequence[RecordedMetrics]) -> dict[str, Reading]:
 
 
 def _cpu_while(run: ActiveRun, alerts: Sequence[Alert]) -> dict[Alert, float]:
-    """The processor usage of the target during each of these alerts, from the run's record."""
+    """The CPU usage of the target during each of these alerts, from the run's record."""
     slow = [alert for alert in alerts if alert.name == "connection_latency"]
     if not slow:
         return {}
@@ -267,7 +267,7 @@ def _charts_of_records(recorded: Sequence[RecordedMetrics]) -> dict[str, str]:
         ("recorded-connections", "Recorded: active connections", "active_connections", "count"),
         ("recorded-latency", "Recorded: latency", "latency", "ms"),
         ("recorded-memory", "Recorded: memory usage", "memory_usage", "share"),
-        ("recorded-processor", "Recorded: processor usage", "cpu_usage", "share"),
+        ("recorded-processor", "Recorded: CPU usage", "cpu_usage", "share"),
     ):
         points = [(each.timestamp, value) for each in recorded if (value := getattr(each, field)) is not None]
         if points:

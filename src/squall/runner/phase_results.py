@@ -15,7 +15,7 @@ not measured.
 - **stability_checks**: those of the phase, in order, as `squall.findings.stability` defines them.
 - **graceful_disconnections**: planned closes answered by a close frame / planned closes. The others are
   `connections_forced`; of these `forced_disconnections` lists the first of each second, 200 a worker and 500 in all.
-- **system_resource_utilization**: the target's memory and processor usage, as shares of their limits
+- **system_resource_utilization**: the target's memory and CPU usage, as shares of their limits
   (`squall.metrics.resources`); None if they were not watched.
 - **resource_cleanup_success**: no connection, descriptor, task or worker process was left at the end. For squall the
   workers count (`resources_left_at_squall`). For the target (`resources_left_at_target`) the socket table counts if it

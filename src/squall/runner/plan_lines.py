@@ -203,7 +203,7 @@ def _room_lines(plan: Plan) -> list[str]:
         return []
     scenario = plan.scenario
     counts = split_of(scenario).counts(plan.connections_peak)
-    owed_hz = sum(
+    expected_hz = sum(
         count * active_share(each) * each.rate_hz * (each.exchange.members - 1)
         for count, each in zip(counts, scenario.populations, strict=True)
         if each.exchange.members > 1
@@ -215,7 +215,7 @@ def _room_lines(plan: Plan) -> list[str]:
     ]
     return [
         *never_full,
-        f"rooms: up to {format_rate(owed_hz)} go to members; {format_count(accounts)} accounts of a publisher"
+        f"rooms: up to {format_rate(expected_hz)} go to members; {format_count(accounts)} accounts of a publisher"
         f" and a member take {format_size(accounts * ACCOUNT_BYTES)}, and at most"
         f" {format_size(plan.demand.missing_max * MISSING_BYTES)} more where messages are missing",
     ]

@@ -1,4 +1,4 @@
-"""From the ramp of a scenario to the load profile that workers are sent. Pure."""
+"""Converts the ramp of a scenario to the load profile for the workers. Pure."""
 
 from __future__ import annotations
 
@@ -32,9 +32,9 @@ def constant_profile(level: int, duration_s: float) -> ProfileSpec:
 
 
 def limit_ramp(ramp: Ramp, level: int) -> Ramp:
-    """A ramp down for a lower level than it was written for.
+    """Adapt a ramp down that starts from fewer connections than planned.
 
-    Its parts lead to that level at most, and a doubling time stands alone: a duration for another level would contradict it.
+    Its parts are capped at `level`. If it has a doubling time, its duration is dropped, because the two would conflict.
     """
     if isinstance(ramp, SequenceRamp):
         parts = tuple(part.model_copy(update={"to": min(part.to, level)}) for part in ramp.parts)
@@ -59,7 +59,7 @@ def spec_of(ramp: RampUp, *, before: int, to: int) -> ProfileSpec:
     """The profile of a ramp from the level `before` to the level `to`.
 
     Raises:
-        PlanError: the shape cannot lead there.
+        PlanError: the shape cannot reach `to`.
     """
     match ramp:
         case ConstantRamp():

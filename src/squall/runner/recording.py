@@ -69,7 +69,7 @@ class Recording:
         self.reached_ns: dict[int, int] = {}
         """By phase, when its last level was first reported held."""
         self.stop: Callable[[str], None] = _ignored
-        self.stops_if_in_vain = False
+        self.stops_if_unreachable = False
         """Whether to end the run if its first connects show that none will succeed."""
         self._scenario = scenario
         self._writer: RunWriter | None = None
@@ -114,7 +114,7 @@ class Recording:
         self._write(lambda writer: writer.end_phase(phase.id, phase.end_ns or 0, phase.freeze))
 
     def freeze(self, freeze: Freeze) -> None:
-        """Freeze the present phase, a ramp."""
+        """Freeze the current phase, a ramp."""
         phase = self.phases[-1] = msgspec.structs.replace(self.phases[-1], freeze=freeze)
         self.totals.note(phase)
 
@@ -138,7 +138,7 @@ class Recording:
             self.aborted = self._monitor.check(self.totals)
             if self.aborted is not None:
                 self.stop(f"{self.aborted.name} {self.aborted.bound} failed")
-        if self.stops_if_in_vain and all_connects_fail(self._scenario, self.totals):
+        if self.stops_if_unreachable and all_connects_fail(self._scenario, self.totals):
             self.stop(ALL_CONNECTS_FAIL)
         self._arrived.set()
 
@@ -173,7 +173,7 @@ class Recording:
         self._write(lambda writer: writer.reconciled(reconciliation))
 
     def finish(self) -> None:
-        """Nothing more will happen: complete what waited for that."""
+        """Flush the pending stability checks and alerts at the end of the run."""
         for check in self._stability.finish():
             self.checked(check)
         for event in self._alerts.finish():
@@ -220,4 +220,4 @@ class Recording:
 
 
 def _ignored(_reason: str) -> None:
-    """Ignored: the views do not exist yet."""
+    """The default for `stop`, until the run sets it."""

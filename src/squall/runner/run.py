@@ -54,12 +54,12 @@ async def _follow(plan: Plan, run: ActiveRun) -> None:
     """Carry out the phases, one after another, until the run is over."""
     ramp_up, *rest = plan.phases
     if not plan.scenario.load.keep_trying:
-        run.recording.stops_if_in_vain = True
+        run.recording.stops_if_unreachable = True
     if not await run.execute(ramp_up):
         return
     connections = run.totals.connections()
-    in_vain = connections.attempted and not connections.established
-    if in_vain and not plan.scenario.load.keep_trying:
+    none_connected = connections.attempted and not connections.established
+    if none_connected and not plan.scenario.load.keep_trying:
         run.coordinator.stop(NOTHING_CONNECTED)
         return
     if run.level != ramp_up.spec.target:

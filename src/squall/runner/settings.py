@@ -69,7 +69,7 @@ class StabilityMonitoring(msgspec.Struct, frozen=True, kw_only=True):
 class AlertThresholds(msgspec.Struct, frozen=True, kw_only=True):
     """The value above which each alert is raised; None switches it off. `squall.findings.alerts` defines them.
 
-    `connection_latency` is a duration, the others are shares: of memory, of processor, of connections.
+    `connection_latency` is a duration, the others are shares: of memory, of CPU, of connections.
     """
 
     connection_latency: Duration | None = 0.1

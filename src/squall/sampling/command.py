@@ -22,7 +22,7 @@ from squall.sampling.custom_figures import fields_of
 UNREAD_BYTES_MAX: Final = 32 << 10
 """How much a command may print between two samples: a pipe holds little more, and a full one means old lines."""
 
-_QUIET_LOOKS: Final = 3
+_QUIET_INTERVALS: Final = 3
 """Intervals without a line after which the figures count as not measured."""
 
 _GUARDED: Final = """\
@@ -41,7 +41,7 @@ class CommandSampler(Sampler):
 
     def __init__(self, source: str, command: str, *, interval_s: float) -> None:
         super().__init__(source)
-        self._quiet_ns = round(_QUIET_LOOKS * interval_s * 1e9)
+        self._quiet_ns = round(_QUIET_INTERVALS * interval_s * 1e9)
         self._unfinished = b""
         self._heard_ns: int | None = None
         self._over = ""

@@ -1,8 +1,8 @@
-"""Samples this machine as a whole (processor time, memory, sockets, network), and squall's own processes.
+"""Samples this machine as a whole (CPU time, memory, sockets, network), and squall's own processes.
 
 Uses only counters of the system, which are cheap under any load. Network covers all interfaces but loopback.
 **tcp_states** are the kernel's counts: `in_use` (all but TIME_WAIT), `open` (ESTABLISHED or CLOSE_WAIT), `time_wait`,
-`orphaned`. Processor time that a hypervisor gave to others counts as used.
+`orphaned`. CPU time that a hypervisor gave to others counts as used.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Samples some processes and their children as one source: their total usage, and that of the busiest one.
 
-Memory is the sum of their resident memory: shared pages count for each process. Processor time is that of the processes
+Memory is the sum of their resident memory: shared pages count for each process. CPU time is that of the processes
 seen in both samples, and of those that began between them; it lacks the last part of a process that ended, and the
 earlier usage of an old process that has just become one of them. The limits are those of the first process: its cores
 and quota, its memory limit or the host's memory.
@@ -66,7 +66,7 @@ def parent_of(pid: int) -> int | None:
 
 
 def thread_times(pid: int) -> dict[int, int]:
-    """Processor time of each living thread in ns, by its ID; empty if it is not visible."""
+    """CPU time of each living thread in ns, by its ID; empty if it is not visible."""
     times_ns = {}
     try:
         for thread in os.listdir(f"/proc/{pid}/task"):

@@ -57,7 +57,7 @@ class ServedPorts:
         before = self._before
         if before is None:
             return {}
-        there = _places(now.cookies, before.cookies)
+        there = _positions(now.cookies, before.cookies)
         sent = int(now.acked.sum()) - int(before.acked[there].sum())
         received = int(now.received.sum()) - int(before.received[there].sum())
         elapsed_ns = clock_ns - self._clock_ns
@@ -67,7 +67,7 @@ class ServedPorts:
         }
 
 
-def _places(now: npt.NDArray[np.uint64], before: npt.NDArray[np.uint64]) -> npt.NDArray[np.intp] | slice:
+def _positions(now: npt.NDArray[np.uint64], before: npt.NDArray[np.uint64]) -> npt.NDArray[np.intp] | slice:
     """The positions in the last sample of the sockets that still exist. The kernel reports them in the same order."""
     if np.array_equal(now, before):
         return slice(None)

@@ -15,7 +15,7 @@ from typing import Final
 
 from squall.errors import ScenarioError
 
-_MARKS: Final = (
+_BOMS: Final = (
     (codecs.BOM_UTF8, "utf-8"),
     (codecs.BOM_UTF32_LE, "utf-32-le"),  # before UTF-16, whose mark is the beginning of this one
     (codecs.BOM_UTF32_BE, "utf-32-be"),
@@ -69,9 +69,9 @@ def decoded(content: bytes) -> str:
     start = content[:16].lstrip().lower()
     for beginning, what in _NOT_TEXT:
         if start.startswith(beginning.lower()):
-            raise ValueError(f"is {what}, and no plain text: save it as text in UTF-8")
+            raise ValueError(f"is {what}, not plain text: save it as text in UTF-8")
     mark, encoding = next(
-        ((mark, name) for mark, name in _MARKS if content.startswith(mark)), (b"", _by_zero_bytes(content))
+        ((mark, name) for mark, name in _BOMS if content.startswith(mark)), (b"", _guess_encoding(content))
     )
     try:
         text = content.removeprefix(mark).decode(encoding).removesuffix(_DOS_END)
@@ -80,14 +80,14 @@ def decoded(content: bytes) -> str:
             raise ValueError(f"is marked as {encoding.upper()}, and is not: save it as UTF-8") from None
         raise ValueError(_not_utf8(content.removeprefix(mark), error.start)) from None
     if "\0" in text:
-        line = _line_ends_as_one(text[: text.index("\0")]).count("\n") + 1
+        line = _normalise_newlines(text[: text.index("\0")]).count("\n") + 1
         raise ValueError(f"line {line}: a zero byte, which text never has; save the file as text in UTF-8")
     if text.lstrip().startswith("```"):
         raise ValueError("begins with ```, as a block in Markdown does: remove the lines with ```")
     return text
 
 
-def _by_zero_bytes(content: bytes) -> str:
+def _guess_encoding(content: bytes) -> str:
     """UTF-16 has a zero byte in each ASCII character: the second one, or in big-endian order the first."""
     sample = content[:1024]
     first, second = sample[::2].count(0), sample[1::2].count(0)
@@ -99,30 +99,30 @@ def _by_zero_bytes(content: bytes) -> str:
 
 
 def _not_utf8(content: bytes, at: int) -> str:
-    before = _line_ends_as_one(content[:at].decode("utf-8"))
+    before = _normalise_newlines(content[:at].decode("utf-8"))
     line, column = before.count("\n") + 1, len(before) - before.rfind("\n")
     character = content[at : at + 1].decode(_LEGACY, errors="ignore")
     likely = f' ("{character}" in Windows-1252)' if character.isprintable() and character else ""
     return f"line {line}, character {column}: byte 0x{content[at]:02X}{likely} is not UTF-8; save the file as UTF-8"
 
 
-def _line_ends_as_one(text: str) -> str:
+def _normalise_newlines(text: str) -> str:
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
-_KINDS = (
+_LOOKALIKES = (
     ("a typographic quote", "“”„‟‘’‚‛«»‹›″′"),
     ("a typographic dash", "–—‑‒―−"),
     ("a no-break space", "\u00a0\u202f\u2007"),
     ("a full-width character", "".join(map(chr, range(0xFF01, 0xFF5F))) + "\u3000"),
     ("an invisible character", "\u200b\u200c\u200d\u2060\ufeff\u00ad"),
 )
-_NAMES = {character: name for name, characters in _KINDS for character in characters}
+_NAMES = {character: name for name, characters in _LOOKALIKES for character in characters}
 _ANY = re.compile(f"[{''.join(_NAMES)}]")
 
 
 def lookalike(text: str) -> str | None:
-    """The first such character in a text, with its name: `a typographic quote (“)`; None if there is none."""
+    """The name of the first character that only resembles ASCII: `a typographic quote (“)`; None if there is none."""
     match = _ANY.search(text)
     if match is None:
         return None
@@ -140,12 +140,12 @@ _YAML: Final = (
     (r".*[:,]\s*\$\{", "in braces, text with ${ needs quotes"),
     (r".*\"[^\"]*\\", "in double quotes a \\ is written \\\\; in single quotes it stands for itself"),
     (r".*:\s.*:(?:\s|$)", 'text with a colon before a space or at its end needs quotes: "a: b"'),
-    (r"\s+[\w.-]+:", "settings that belong together begin in the same column"),
+    (r"\s+[\w.-]+:", "settings of one block need the same indentation"),
 )
 _TOML: Final = (
     (r".*=\s*\$?\{+[^{}=:,]+\}", 'a placeholder needs quotes: "{column}"'),
     (r"\s*[\w.-]+\s*:", "in TOML a setting is written NAME = VALUE; a file of NAME: VALUE ends in .yaml"),
-    (r".*,\s*\}", "no comma stands before a closing }"),
+    (r".*,\s*\}", "remove the comma before the closing }"),
     (r".*=\s*(?:True|False|TRUE|FALSE|yes|no|on|off)\b", "yes and no are written true and false"),
     (r".*\"[^\"]*\\", "in double quotes a \\ is written \\\\; in single quotes it stands for itself"),
     (r".*=\s*[^\s\"'\[{]", 'text needs quotes, and so does a number with a unit or a comma: "30s"'),
@@ -175,7 +175,7 @@ def _advice(text: str, number: int, known: tuple[tuple[str, str], ...]) -> str:
         if (odd := lookalike(lines[line_index])) is not None:
             return f"; line {line_index} has {odd}: type a plain one"
         if known is _YAML and re.match(r"\s*[\w.-]+:[^\s/]", lines[line_index]):
-            return f"; a space follows the colon (line {line_index})"
+            return f"; add a space after the colon (line {line_index})"
         if re.match(r"\s*//", lines[line_index]):
             return f"; a comment begins with # (line {line_index})"
     return next((f"; {advice}" for pattern, advice in known if re.match(pattern, lines[number])), "")

@@ -88,9 +88,9 @@ class Distribution:
 
     def copy(self) -> Self:
         """A copy."""
-        twin = type(self)()
-        twin.merge(self)
-        return twin
+        clone = type(self)()
+        clone.merge(self)
+        return clone
 
     def sparse(self) -> SparseHistogram | None:
         """The form in which it is stored and sent; None if it is empty."""

@@ -8,7 +8,7 @@ of a kind are kept; of stability checks the last `CHECKS_MAX` that passed and as
 Names of the series of a second: levels `held planned outstanding blocked unsent_bytes generator_rss
 loop_lag_ms pushes_missing` (numbers of pushes that were skipped and have not come since), rates by second of what
 `squall.record.counters` lists (`attempted`, `delivered`, …), `trouble:…` by kind, `close:…` by code; times `response lag
-connect ping push_delay`. Those of a place begin with its number: `0:held`, `0:delivered`, `0:response`.
+connect ping push_delay`. Those of an endpoint begin with its number: `0:held`, `0:delivered`, `0:response`.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def _series(rows: Mapping[str, counters.Counter], *others: str) -> tuple[str, ..
 
 _MESSAGE_COUNTS: Final = _series(MESSAGES, "not_sent_target", "not_sent_squall", "corrupted_body")
 _CONNECTION_COUNTS: Final = _series(CONNECTIONS, "failed", "push_sequenced", "push_missing")
-_OF_A_PLACE: Final = frozenset(
+_PER_ENDPOINT: Final = frozenset(
     (
         "intended",
         "not_sent_target",
@@ -238,7 +238,7 @@ class History:
             (_MESSAGE_COUNTS, _read_messages, interval.messages),
             (_CONNECTION_COUNTS, _read_connections, interval.connections),
         ):
-            for endpoint, sums in _by_place(cells, read):
+            for endpoint, sums in _by_endpoint(cells, read):
                 named = zip(names, _placed(endpoint, names), sums, strict=True)
                 for name, placed, count in compress(named, sums):  # most are zero
                     counts[name] = counts.get(name, 0) + count
@@ -298,7 +298,7 @@ class History:
         sums = [sum(each) for each in zip(*map(_read_levels, workers), strict=True)]
         levels: dict[str, float] = dict(zip(_SUMMED_LEVELS.values(), sums, strict=True))
         levels["loop_lag_ms"] = max(each.loop_lag_max_ns for each in workers) / 1e6
-        # The last sample of a worker that died has no processor time: its usage since the last report is not known.
+        # The last sample of a worker that died has no CPU time: its usage since the last report is not known.
         used_ns = [
             each.cpu_ns - self._cpu[each.worker]
             for each in workers
@@ -310,7 +310,7 @@ class History:
         return levels
 
 
-def _by_place(
+def _by_endpoint(
     cells: Sequence[MessageCell] | Sequence[ConnectionCell], read: Callable[[Any], tuple[int, ...]]
 ) -> Iterator[tuple[int, Sequence[int]]]:
     """The counts of the cells, added up for each endpoint."""
@@ -324,7 +324,7 @@ def _by_place(
 @cache
 def _placed(endpoint: int, names: tuple[str, ...]) -> tuple[str, ...]:
     """The names of the counts that an endpoint has, too; "" for the others."""
-    return tuple(f"{endpoint}:{name}" if name in _OF_A_PLACE else "" for name in names)
+    return tuple(f"{endpoint}:{name}" if name in _PER_ENDPOINT else "" for name in names)
 
 
 @cache

@@ -27,7 +27,7 @@ QUANTILES: Final[dict[str, float]] = {"p50": 0.5, "p90": 0.9, "p95": 0.95, "p99"
 _READ: Final = (*QUANTILES, "mean", "max")
 _KEPT_MAX: Final = 16
 _AT_ONCE: Final = 32
-"""How many points are read at once, while their data are still in the processor's cache."""
+"""How many points are read at once, while their data are still in the CPU's cache."""
 _NS_PER_MS: Final = 1_000_000
 
 
@@ -392,12 +392,12 @@ class Timeline:
         firsts = np.arange(0, len(self), 2)
         lasts = np.minimum(firsts + 1, len(self) - 1)
         silence_ns = self._silence_ns
-        loudest = [
+        longest = [
             last if silence_ns[last] > silence_ns[first] else first
             for first, last in zip(firsts.tolist(), lasts.tolist(), strict=True)
         ]
         self._length_ns = array("q", np.add.reduceat(self.length_ns, firsts).tobytes())
         self._seconds = array("q", np.add.reduceat(self.seconds, firsts).tobytes())
-        self._silence_start_ns = array("q", self.silence_start_ns[loudest].tobytes())
-        self._silence_ns = array("q", np.array(silence_ns)[loudest].tobytes())
+        self._silence_start_ns = array("q", self.silence_start_ns[longest].tobytes())
+        self._silence_ns = array("q", np.array(silence_ns)[longest].tobytes())
         self._at_ns = array("q", self.at_ns[lasts].tobytes())

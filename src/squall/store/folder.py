@@ -31,7 +31,7 @@ RESERVE_BYTES = 256 << 10
 """More than summary.json, summary.md and the last frames of a run take together."""
 
 NAME_MAX = 40
-_UNFIT = re.compile(r"[^A-Za-z0-9._]+")
+_UNSAFE_CHARACTERS = re.compile(r"[^A-Za-z0-9._]+")
 
 
 def create_run_folder(out: str | None, name: str, wall_ns: int, *, root: Path = Path("runs")) -> Path:
@@ -45,7 +45,7 @@ def create_run_folder(out: str | None, name: str, wall_ns: int, *, root: Path = 
     if out is not None:
         return _given_folder(Path(out))
     started = datetime.fromtimestamp(wall_ns // 1_000_000_000, tz=UTC).strftime("%Y%m%d-%H%M%S")
-    word = _UNFIT.sub("-", name).strip("-.")[:NAME_MAX] or "run"
+    word = _UNSAFE_CHARACTERS.sub("-", name).strip("-.")[:NAME_MAX] or "run"
     while True:
         folder = root / f"{started}-{word}-{secrets.token_hex(2)}"
         try:

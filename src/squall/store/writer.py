@@ -172,4 +172,4 @@ def _leave_nothing(folder: Path) -> None:
     try:
         os.rmdir(folder)
     except OSError:
-        pass  # somebody else uses the folder: an empty one does no harm
+        pass  # another process uses the folder: an empty one does no harm

@@ -28,7 +28,7 @@ from squall.testing.service import Bug, broken_server
 
 T = TypeVar("T")
 
-_UNFIT = re.compile(r"[^A-Za-z0-9._-]+")
+_UNSAFE_CHARACTERS = re.compile(r"[^A-Za-z0-9._-]+")
 _NAME_MAX = 80
 
 
@@ -68,7 +68,7 @@ class SquallFixture:
     def tester(self, url: str | None = None, **settings: Any) -> LoadTester:
         """A `LoadTester`, by default for `target`, with its own run folder. Has the same arguments.
 
-        By default the bundled service is watched: its memory and processor usage are in the results.
+        By default the bundled service is watched: its memory and CPU usage are in the results.
         """
         out = settings.pop("out", None)
         folder = self._new_folder() if out is None else Path(out)
@@ -149,7 +149,7 @@ class SquallFixture:
 
 def folder_for(root: Path, test: str) -> Path:
     """A new folder under `root`, named after a test; with a number if the name is in use."""
-    word = _UNFIT.sub("-", test).strip("-.")[:_NAME_MAX] or "test"
+    word = _UNSAFE_CHARACTERS.sub("-", test).strip("-.")[:_NAME_MAX] or "test"
     number = 1
     while True:
         folder = root / (word if number == 1 else f"{word}-{number}")

@@ -8,8 +8,8 @@ A bug counts the events at its node, over all connections, from the start: with 
 2n-th, …; with a RATE below 1 a random choice by seed, name and count. It does not change the counts: what is counted
 and logged as sent was sent.
 
-The bugs that affect deliveries are carried out here, those of acknowledgements and priorities by the behaviours. Each stands
-before the next sender, so several can be combined, the first outermost; it counts the deliveries that reach it, and affects
+The bugs that affect deliveries are carried out here, those of acknowledgements and priorities by the behaviours. Each
+wraps the next sender, so several can be combined, the first outermost; it counts the deliveries that reach it, and affects
 some. What is held back for a while is copied and counted against one budget for each node; if the budget is used up, the
 message is sent as without the bug.
 """
@@ -34,16 +34,16 @@ BUGS: Final = {
     "duplicate": "the answer is sent twice",
     "reorder": "the answer comes after the next one to its connection, or SECONDS later (1) where none follows",
     "corrupt": "the last byte of the answer is changed",
-    "corrupt-header": "a byte of the answer's envelope is changed, behind its magic",
+    "corrupt-header": "a byte of the answer's envelope is changed, after the magic bytes",
     "delay": "the answer comes SECONDS late (1 by default)",
     "stall": "the answers to the connection pause for SECONDS (1 by default), and then come in order",
     "ack-then-lose": "the message is acknowledged, and not delivered",
-    "ack-never": "the message is delivered, and never acknowledged, at its retries neither",
+    "ack-never": "the message is delivered, and never acknowledged, even when retried",
     "cross-deliver": "the answer goes to another connection instead, in a room to another member",
     "break-causality": "a member of a room gets a message after one that follows from it, or SECONDS (1) later",
-    "ignore-priorities": "the message is answered when it arrives, whatever waits with a higher priority",
+    "ignore-priorities": "the message is answered when it arrives, even if messages of higher priority are waiting",
     "cut": "the connection is cut, without an answer and without a close frame",
-    "refuse": "not a message but an upgrade: it is answered with 503",
+    "refuse": "the upgrade request is answered with 503",
 }
 """By name, what happens each time."""
 
@@ -70,14 +70,14 @@ def parse_bug(text: str) -> Bug:
         ValueError: it is invalid; says what is expected.
     """
     name, _, rest = text.partition(":")
-    often, _, seconds = rest.partition(":")
+    frequency, _, seconds = rest.partition(":")
     if name not in BUGS:
         raise ValueError(f"{name!r} is not a bug; choose from {', '.join(BUGS)}")
     every, rate = None, None
-    if often.isdecimal():
-        every = int(often)
+    if frequency.isdecimal():
+        every = int(frequency)
     else:
-        rate = _number(often)
+        rate = _number(frequency)
     if every == 0 or (rate is not None and not 0 < rate < 1):
         raise ValueError(
             f"{text!r}: a bug is written {name}:10 (each tenth) or {name}:0.1 (one in ten, drawn by the seed)"
@@ -154,7 +154,7 @@ HELD_BYTES_MAX: Final = 256 * 1024 * 1024
 _OBJECT_BYTES: Final = 200  # about what a held message costs besides its payload
 
 Message = tuple[WSMsgType, memoryview]
-After = Callable[[Wire], Iterator[Wire]]
+Peers = Callable[[Wire], Iterator[Wire]]
 """The other connections to which a message could be sent by mistake, the most plausible first."""
 
 
@@ -183,17 +183,17 @@ def with_delivery_bugs(
     triggers: Iterable[BugTrigger],
     loop: AbstractEventLoop,
     budget: Budget,
-    after: After,
+    peers: Peers,
 ) -> MessageHandler:
-    """The sender with the bugs of deliveries before it; the first is the outermost."""
+    """Wrap the sender in the delivery bugs; the first is the outermost."""
     for trigger in reversed(tuple(triggers)):
         if (bug := _BUGS.get(trigger.bug.name)) is not None:
-            send = bug(send, trigger, loop, budget, after).deliver
+            send = bug(send, trigger, loop, budget, peers).deliver
     return send
 
 
 def with_arrival_bugs(behaviour: Behaviour, triggers: Iterable[BugTrigger]) -> Behaviour:
-    """The behaviour with the bugs of arrivals before it."""
+    """Wrap the behaviour in the bugs that affect incoming messages."""
     cut = find("cut", triggers)
     return behaviour if cut is None else _Cut(behaviour, cut)
 
@@ -202,13 +202,13 @@ class _Lose:
     """The base of all bugs: what is affected is not sent, and everything else is."""
 
     def __init__(
-        self, send: MessageHandler, trigger: BugTrigger, loop: AbstractEventLoop, budget: Budget, after: After
+        self, send: MessageHandler, trigger: BugTrigger, loop: AbstractEventLoop, budget: Budget, peers: Peers
     ) -> None:
         self._send = send
         self._trigger = trigger
         self._loop = loop
         self._budget = budget
-        self._after = after
+        self._peers = peers
 
     def deliver(self, wire: Wire, opcode: WSMsgType, payload: memoryview) -> None:
         if self._trigger.next():
@@ -230,7 +230,7 @@ class _Corrupt(_Lose):
     def _affect(self, wire: Wire, opcode: WSMsgType, payload: memoryview) -> None:
         changed = bytearray(payload)
         if changed:
-            changed[-1] ^= 1  # of a letter that makes another letter: text stays valid UTF-8
+            changed[-1] ^= 1  # flip the lowest bit: text stays valid UTF-8
         self._send(wire, opcode, memoryview(changed))
 
 
@@ -249,7 +249,7 @@ class _CrossDeliver(_Lose):
     """A connection that is alone on its path gets its own messages, with or without the bug."""
 
     def _affect(self, wire: Wire, opcode: WSMsgType, payload: memoryview) -> None:
-        other = next((each for each in self._after(wire) if is_writable(each)), wire)
+        other = next((each for each in self._peers(wire) if is_writable(each)), wire)
         self._send(other, opcode, payload)
 
 
@@ -274,9 +274,9 @@ class _Stall(_Delay):
     """Holds back what is sent to a connection until it goes on. All of that is counted, and starts no stall of its own."""
 
     def __init__(
-        self, send: MessageHandler, trigger: BugTrigger, loop: AbstractEventLoop, budget: Budget, after: After
+        self, send: MessageHandler, trigger: BugTrigger, loop: AbstractEventLoop, budget: Budget, peers: Peers
     ) -> None:
-        super().__init__(send, trigger, loop, budget, after)
+        super().__init__(send, trigger, loop, budget, peers)
         self._waiting: dict[Wire, deque[Message]] = {}
 
     def deliver(self, wire: Wire, opcode: WSMsgType, payload: memoryview) -> None:
@@ -285,22 +285,22 @@ class _Stall(_Delay):
             super().deliver(wire, opcode, payload)
         else:
             self._trigger.next()
-            self._follow(wire, waiting, opcode, payload)
+            self._on_next(wire, waiting, opcode, payload)
 
     def _hold(self, wire: Wire, message: Message) -> None:
         waiting = self._waiting[wire] = deque([message])
-        self._loop.call_later(self._trigger.bug.seconds, self._go_on, wire, waiting)
+        self._loop.call_later(self._trigger.bug.seconds, self._resume, wire, waiting)
 
-    def _follow(self, wire: Wire, waiting: deque[Message], opcode: WSMsgType, payload: memoryview) -> None:
+    def _on_next(self, wire: Wire, waiting: deque[Message], opcode: WSMsgType, payload: memoryview) -> None:
         """A message to a connection for which others wait: it waits, too."""
         message = self._budget.keep(opcode, payload)
         if message is None:  # no budget left: the stall ends at once, to keep the order
-            self._go_on(wire, waiting)
+            self._resume(wire, waiting)
             self._send(wire, opcode, payload)
         else:
             waiting.append(message)
 
-    def _go_on(self, wire: Wire, waiting: deque[Message]) -> None:
+    def _resume(self, wire: Wire, waiting: deque[Message]) -> None:
         if self._waiting.get(wire) is waiting:
             del self._waiting[wire]
             for message in waiting:
@@ -310,9 +310,9 @@ class _Stall(_Delay):
 class _Reorder(_Stall):
     """Holds at most one message of a connection, until the next one was sent."""
 
-    def _follow(self, wire: Wire, waiting: deque[Message], opcode: WSMsgType, payload: memoryview) -> None:
+    def _on_next(self, wire: Wire, waiting: deque[Message], opcode: WSMsgType, payload: memoryview) -> None:
         self._send(wire, opcode, payload)
-        self._go_on(wire, waiting)
+        self._resume(wire, waiting)
 
 
 class _BreakCausality(_Stall):
@@ -324,16 +324,16 @@ class _BreakCausality(_Stall):
         else:
             super()._affect(wire, opcode, payload)
 
-    def _follow(self, wire: Wire, waiting: deque[Message], opcode: WSMsgType, payload: memoryview) -> None:
+    def _on_next(self, wire: Wire, waiting: deque[Message], opcode: WSMsgType, payload: memoryview) -> None:
         cause, envelope = read(*waiting[0]), read(opcode, payload)
         if cause is None or envelope is None:
             self._send(wire, opcode, payload)
         elif (envelope.run, envelope.stream) == (cause.run, cause.stream):
-            super()._follow(wire, waiting, opcode, payload)
+            super()._on_next(wire, waiting, opcode, payload)
         else:
             self._send(wire, opcode, payload)
             if envelope.cause == (cause.stream, cause.sequence):
-                self._go_on(wire, waiting)
+                self._resume(wire, waiting)
 
 
 _BUGS: Final = {

@@ -28,7 +28,7 @@ from squall.testserver.behaviours import (
     Wire,
     counted_sender,
 )
-from squall.testserver.bugs import After, Budget, BugTrigger, with_arrival_bugs, with_delivery_bugs
+from squall.testserver.bugs import Budget, BugTrigger, Peers, with_arrival_bugs, with_delivery_bugs
 from squall.testserver.counters import Tally
 from squall.testserver.priorities import PriorityEcho
 from squall.testserver.pushing import AckedPush, PushTiming
@@ -78,7 +78,7 @@ class Paths:
     def _with_cuts(self, behaviour: Behaviour) -> Behaviour:
         return with_arrival_bugs(behaviour, self._triggers)
 
-    def _sender(self, after: After, without: frozenset[str]) -> MessageHandler:
+    def _sender(self, after: Peers, without: frozenset[str]) -> MessageHandler:
         """A sender, with all bugs except some before it."""
         triggers = [each for each in self._triggers if each.bug.name not in without]
         return with_delivery_bugs(self._send, triggers, self._loop, self._budget, after)

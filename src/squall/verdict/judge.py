@@ -60,10 +60,10 @@ def judge(
     Raises:
         ScenarioError: a threshold is invalid.
     """
-    rulings = judge_thresholds(bounds_of(scenario), totals)
+    results = judge_thresholds(bounds_of(scenario), totals)
     if "readiness" in scenario.threshold_sets:
-        rulings += judge_readiness(totals, left=left, watch=scenario.watch)
-    validity = assess(totals, rulings)
+        results += judge_readiness(totals, left=left, watch=scenario.watch)
+    validity = assess(totals, results)
     warnings = (*validity.warnings, *user_warnings(totals), *service_warnings(totals.connections()))
     validity = msgspec.structs.replace(validity, warnings=warnings)
     interrupted = ExitCode.INTERRUPTED in run_errors
@@ -71,7 +71,7 @@ def judge(
     integrity = judge_integrity(scenario, totals, interrupted=interrupted)
     if failovers:
         integrity = [each for each in integrity if each.name not in REPLACED]
-    judgements = [*failovers, *integrity] + [_final(each, validity, aborted) for each in rulings]
+    judgements = [*failovers, *integrity] + [_final(each, validity, aborted) for each in results]
     required = [each for each in judgements if each.required]
     failed = any(each.truth == "failed" for each in required)
     unknown = any(each.truth == "unknown" for each in required)
@@ -98,11 +98,11 @@ def judge(
     )
 
 
-def _final(ruling: ThresholdResult, validity: Validity, aborted: Judgement | None) -> Judgement:
-    judgement = ruling.judgement
+def _final(result: ThresholdResult, validity: Validity, aborted: Judgement | None) -> Judgement:
+    judgement = result.judgement
     if aborted is not None and (aborted.name, aborted.bound) == (judgement.name, judgement.bound):
         judgement = aborted
-    if validity.valid or not ruling.timed or judgement.truth == "unknown":
+    if validity.valid or not result.timed or judgement.truth == "unknown":
         return judgement
     words = f"{judgement.evidence}; {judgement.truth}, but squall itself may have changed that"
     return msgspec.structs.replace(judgement, truth="unknown", evidence=words)
@@ -129,19 +129,21 @@ _SECONDS_SHARE_MAX: Final = 0.05
 _SECONDS_LEAST: Final = 3
 
 
-def assess(totals: Totals, rulings: Sequence[ThresholdResult]) -> Validity:
+def assess(totals: Totals, results: Sequence[ThresholdResult]) -> Validity:
     """The validity of a finished run, given everything that was judged."""
     reasons: list[str] = []
     warnings: list[str] = []
     remedies: dict[str, str] = {}
-    lag = _lag(totals, rulings)
-    bounded = any(ruling.latency_limit_ms is not None for ruling in rulings)
+    lag = _lag(totals, results)
+    bounded = any(result.latency_limit_ms is not None for result in results)
     if lag:
         (reasons if bounded else warnings).append(lag)
-    reasons += _flipped(rulings)
+    reasons += _flipped(results)
     messages = totals.messages()
     if not_sent := messages.not_sent_squall - messages.not_sent_fault:
-        reasons.append(f"{counted(not_sent, 'message was', 'messages were')} not sent by squall's own doing")
+        reasons.append(
+            f"{counted(not_sent, 'message was', 'messages were')} not sent because of squall itself"
+        )
     if failed := connects_failed(totals.connections(), ("tester",)):
         words, advice = summarize(failed, totals.connections().attempted, "tries to connect")
         reasons.append(words)
@@ -155,10 +157,10 @@ def assess(totals: Totals, rulings: Sequence[ThresholdResult]) -> Validity:
     return Validity(valid=not reasons, reasons=tuple(reasons), warnings=tuple(warnings), remedies=remedies)
 
 
-def _lag(totals: Totals, rulings: Sequence[ThresholdResult]) -> str:
+def _lag(totals: Totals, results: Sequence[ThresholdResult]) -> str:
     """The message about squall's lag; empty if there is none."""
-    bounds = [ruling for ruling in rulings if ruling.latency_limit_ms is not None]
-    limits = [ruling.latency_limit_ms for ruling in bounds if ruling.latency_limit_ms is not None]
+    bounds = [result for result in results if result.latency_limit_ms is not None]
+    limits = [result.latency_limit_ms for result in bounds if result.latency_limit_ms is not None]
     limit_ms = max(LAG_LIMIT_LEAST_MS, _LIMIT_SHARE * min(limits, default=0.0))
     lags = totals.second_lags(_phases_of(bounds))
     over = lags.above(limit_ms * 1_000_000)
@@ -172,19 +174,19 @@ def _lag(totals: Totals, rulings: Sequence[ThresholdResult]) -> str:
 
 def _phases_of(bounds: Sequence[ThresholdResult]) -> Selection:
     phases: set[int] = set()
-    for ruling in bounds:
-        if ruling.phases is None:
+    for result in bounds:
+        if result.phases is None:
             return EVERYTHING
-        phases |= ruling.phases
+        phases |= result.phases
     return Selection(phases=frozenset(phases)) if bounds else EVERYTHING
 
 
-def _flipped(rulings: Sequence[ThresholdResult]) -> list[str]:
+def _flipped(results: Sequence[ThresholdResult]) -> list[str]:
     return [
-        f"{ruling.judgement.name} {ruling.judgement.bound} is {ruling.judgement.truth}, "
-        f"and without squall's own lag it would be {ruling.without_pacer_lag}"
-        for ruling in rulings
-        if ruling.without_pacer_lag not in (None, ruling.judgement.truth)
+        f"{result.judgement.name} {result.judgement.bound} is {result.judgement.truth}, "
+        f"and without squall's own lag it would be {result.without_pacer_lag}"
+        for result in results
+        if result.without_pacer_lag not in (None, result.judgement.truth)
     ]
 
 

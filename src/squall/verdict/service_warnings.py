@@ -87,8 +87,8 @@ def _subprotocol(connections: ConnectionTotals) -> Iterator[str]:
 
 
 def _other_form(connections: ConnectionTotals) -> Iterator[str]:
-    for misfit, (sent, came) in OTHER_FORMS.items():
-        if times := connections.misfits[misfit]:
+    for reason, (sent, came) in OTHER_FORMS.items():
+        if times := connections.misfits[reason]:
             one = f"message was sent as {sent} and came back as a {came} frame, which a client does not take for it"
             many = f"messages were sent as {sent} and came back as {came} frames, which a client does not take for them"
             yield (
@@ -125,7 +125,7 @@ def name_other_forms(
         "none lost": messages.lost,
         "no body corrupted": messages.corrupted_body,
     }
-    changed = [(connections.misfits[misfit], *forms) for misfit, forms in OTHER_FORMS.items()]
+    changed = [(connections.misfits[reason], *forms) for reason, forms in OTHER_FORMS.items()]
     words = " and ".join(
         f"{number(times)} came back as {came}, not {sent}" for times, sent, came in changed if times
     )

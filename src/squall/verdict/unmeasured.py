@@ -86,7 +86,7 @@ _REQUIREMENTS["ws_msgs_confirmed"] = _REQUIREMENTS["ws_confirmation_success"]
 
 
 def unmeasured(scenario: Scenario) -> list[str]:
-    """The warnings: also for thresholds that compare a share with more than 1.
+    """All warnings, including those for thresholds that compare a share with more than 1.
 
     Raises:
         ScenarioError: a threshold is invalid.
@@ -129,7 +129,7 @@ def _why_unmeasured(bound: Bound, scenario: Scenario) -> str:
         return "the target is not watched; set watch.target"
     if not metric.is_tracked(tracking):
         return f"delivery.tracking.{metric.tracked} is off"
-    if _is_of_messages(metric) and not any(each.may_send for each in populations):
+    if _needs_messages(metric) and not any(each.may_send for each in populations):
         return "nothing is sent"
     if metric.by_receiver and any(each.exchange.evidence == "acknowledgement" for each in populations):
         return "an acknowledgement does not show it"
@@ -139,6 +139,6 @@ def _why_unmeasured(bound: Bound, scenario: Scenario) -> str:
     return "" if is_measured is None or is_measured(scenario, populations) else why
 
 
-def _is_of_messages(metric: Metric) -> bool:
+def _needs_messages(metric: Metric) -> bool:
     """Whether the metric has no value if no messages are sent; a count is 0 then."""
     return metric.name == "ws_system_throughput" or ("type" in metric.tags and metric.kind != "counter")

@@ -15,7 +15,7 @@ from squall.scenario.monitoring import AlertBounds, Monitoring
 
 def changes(*figures: float | None, bound: float = 100) -> list[str | None]:
     alert = Hysteresis(bound)
-    return [alert.look(figure) for figure in figures]
+    return [alert.update(figure) for figure in figures]
 
 
 # --- raised and cleared ---

@@ -66,7 +66,11 @@ def test_a_scenario_in_code_gives_what_was_set_in_it(tmp_path: Path) -> None:
         ("s.txt", "{}", "ends in .yaml, .yml, .json, .toml, .py"),
         ("s", "target: ws://h/", "ends in .yaml, .yml, .json, .toml, .py; rename it, as in s.yaml"),
         ("s.yaml.txt", "target: ws://h/", "rename it, as in s.yaml"),
-        ("s.yaml", "# a\n\ntarget:ws://h/", "not a mapping of settings; a space follows the colon (line 3)"),
+        (
+            "s.yaml",
+            "# a\n\ntarget:ws://h/",
+            "not a mapping of settings; add a space after the colon (line 3)",
+        ),
         ("s.toml", "target: ws://h/", "in TOML a setting is written NAME = VALUE"),
         ("s.yaml", "", "it is empty"),
         ("s.yaml", "- hunter2", "not a mapping"),

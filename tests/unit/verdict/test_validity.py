@@ -83,7 +83,7 @@ def test_a_verdict_that_flips_without_our_lag_makes_the_run_invalid() -> None:
 
 def test_messages_that_squall_did_not_send_make_the_run_invalid() -> None:
     found = validity(a_run(messages(2, delivered=0, not_sent_squall=2)))
-    assert found.reasons == ("2 messages were not sent by squall's own doing",)
+    assert found.reasons == ("2 messages were not sent because of squall itself",)
 
 
 def test_a_dead_worker_makes_the_run_invalid() -> None:

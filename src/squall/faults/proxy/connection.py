@@ -222,9 +222,9 @@ class Connection:
                 and active not in self._timers
                 and active.selects(self.number, 0)
             ):
-                self._timers[active] = self._hub.loop.call_later(fault.after, self._enact, active)
+                self._timers[active] = self._hub.loop.call_later(fault.after, self._apply_fault, active)
 
-    def _enact(self, active: ActiveFault) -> None:
+    def _apply_fault(self, active: ActiveFault) -> None:
         if isinstance(active.fault, HalfClose):
             for flow in (self.up, self.down):
                 if flow.direction in active.fault.directions:

@@ -49,7 +49,7 @@ class Control:
             return _as_json(problem, HTTPStatus.BAD_REQUEST)
 
     def _answer(self, request: Request) -> Answer:
-        looks = request.method in ("GET", "HEAD")
+        is_read = request.method in ("GET", "HEAD")
         if request.path == _FAULTS:
             return self._faults(request)
         if request.path.startswith(f"{_FAULTS}/"):
@@ -58,9 +58,9 @@ class Control:
             name = unquote(request.path.removeprefix(f"{_FAULTS}/"))
             return self._changed(lambda table, now_ns: table.remove(name, now_ns))
         if request.path == "/log":
-            return self._log(request) if looks else _not_allowed("GET, HEAD")
+            return self._log(request) if is_read else _not_allowed("GET, HEAD")
         if request.path == "/healthz":
-            return _as_json(self._health()) if looks else _not_allowed("GET, HEAD")
+            return _as_json(self._health()) if is_read else _not_allowed("GET, HEAD")
         here = {"error": "not found", "hint": "here are /faults, /faults/NAME, /log and /healthz"}
         return _as_json(here, HTTPStatus.NOT_FOUND)
 
@@ -117,7 +117,7 @@ def _read(body: bytes) -> object:
         return json.loads(body)
     except ValueError:
         raise ScenarioError(
-            "the body is no JSON", hint='as in {"kind": "drop", "probability": 0.01}'
+            "the body is not JSON", hint='as in {"kind": "drop", "probability": 0.01}'
         ) from None
 
 

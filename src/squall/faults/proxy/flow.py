@@ -30,7 +30,7 @@ HELD_SCARCE_MAX: Final = 16 << 10
 """The same while all connections together hold too much."""
 
 _SLOWING: Final = (Latency, Bandwidth, Slice, Blackhole)
-_STREAM_LOOKS: Final = 16
+_STREAM_PROBES: Final = 16
 """How many reads at the beginning of a connection are searched for an envelope."""
 
 
@@ -68,7 +68,7 @@ class Flow:
         self._is_ending = False
         self._timer: asyncio.TimerHandle | None = None
         self._timer_ns = 0
-        self._looks = _STREAM_LOOKS if direction == "up" else 0
+        self._probes_left = _STREAM_PROBES if direction == "up" else 0
 
     # --- received data ---
 
@@ -82,8 +82,8 @@ class Flow:
             data = self._take_head(self._head, data)
             if not data:
                 return
-        if self._looks:
-            self._look(data)
+        if self._probes_left:
+            self._detect_stream(data)
         if not self._busy:
             self._cursor.skip(data)
             self.sink.write(data)
@@ -186,16 +186,16 @@ class Flow:
             self._stop_framing(out)
             self._send(out, now_ns)
 
-    def _look(self, data: bytes) -> None:
+    def _detect_stream(self, data: bytes) -> None:
         """Identify the stream by the first envelope on the connection."""
-        self._looks -= 1
+        self._probes_left -= 1
         for piece in FrameCursor().walk(data) if self._cursor.at_boundary else ():
             frame = piece.frame
             if piece.ends and not frame.is_control and frame.opcode != CONTINUATION:
                 payload = masked(piece.data[len(frame.head) :], frame.mask)
                 label = self._hub.envelopes.read(payload, frame.opcode == TEXT)
                 if label is not None:
-                    self._connection.stream, self._looks = label.stream, 0
+                    self._connection.stream, self._probes_left = label.stream, 0
                     return
 
     # --- frames ---
@@ -235,8 +235,8 @@ class Flow:
         damaged = []
         for chunk in chunks:
             changed, passed = bytearray(chunk), 0
-            places = [(at, each) for each in self._corruptors for at in each.places(len(chunk))]
-            for at, corruptor in sorted(places, key=lambda place: place[0]):
+            offsets = [(at, each) for each in self._corruptors for at in each.offsets(len(chunk))]
+            for at, corruptor in sorted(offsets, key=lambda hit: hit[0]):
                 cursor.skip(chunk[passed : at + 1])
                 passed = at + 1
                 changed[at] = corruptor.flip(changed[at])

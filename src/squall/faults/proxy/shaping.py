@@ -124,14 +124,14 @@ class Corruptor:
     __slots__ = ("_about", "_draws", "_left", "_share", "active")
 
     def __init__(self, active: ActiveFault, about: int) -> None:
-        assert isinstance(active.fault, CorruptBytes)  # noqa: S101 - whoever makes one has looked
+        assert isinstance(active.fault, CorruptBytes)  # noqa: S101 - the caller has checked it
         self.active = active
         self._about = about
         self._share = active.fault.share
         self._draws = 0
         self._left = self._gap()
 
-    def places(self, size: int) -> list[int]:
+    def offsets(self, size: int) -> list[int]:
         """The positions in the next so many bytes at which a bit is flipped."""
         found = []
         at = self._left

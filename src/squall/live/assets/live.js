@@ -1,8 +1,8 @@
 "use strict";
-// The live page: newer parts take the place of older ones as the server sends them. What a person is at (an open
+// The live page: newer parts replace older ones as the server sends them. What a person is at (an open
 // list, a focus, a selection, the zoom and the cursor of the charts) stays as it is.
 (() => {
-  const waiting = new Map(); // parts that come while something in their place is selected
+  const waiting = new Map(); // parts that come while text in them is selected
   const status = document.createElement("p");
   let source = null;
   let over = false;
@@ -11,9 +11,9 @@
     status.textContent = text;
     status.className = `live ${kind}`;
   };
-  const isSelected = (place) => {
+  const isSelected = (container) => {
     const selection = document.getSelection();
-    return selection !== null && !selection.isCollapsed && place.contains(selection.anchorNode);
+    return selection !== null && !selection.isCollapsed && container.contains(selection.anchorNode);
   };
 
   function replace(ident, html) {
@@ -21,36 +21,36 @@
       document.getElementById("data").textContent = html;
       return;
     }
-    const place = document.getElementById(`s-${ident}`);
-    if (!place) return;
-    if (isSelected(place)) {
+    const container = document.getElementById(`s-${ident}`);
+    if (!container) return;
+    if (isSelected(container)) {
       waiting.set(ident, html);
       return;
     }
     waiting.delete(ident);
-    const open = [...place.querySelectorAll("details")].map((each) => each.open);
-    const focus = place.contains(document.activeElement) ? pathTo(place, document.activeElement) : null;
-    place.innerHTML = html;
-    [...place.querySelectorAll("details")].forEach((each, number) => { each.open = open[number] || false; });
+    const open = [...container.querySelectorAll("details")].map((each) => each.open);
+    const focus = container.contains(document.activeElement) ? pathTo(container, document.activeElement) : null;
+    container.innerHTML = html;
+    [...container.querySelectorAll("details")].forEach((each, number) => { each.open = open[number] || false; });
     return focus && (() => {
-      const element = focus.reduce((at, number) => at && at.children[number], place);
+      const element = focus.reduce((at, number) => at && at.children[number], container);
       if (element) element.focus({preventScroll: true});
     });
   }
-  function pathTo(place, element) {
+  function pathTo(container, element) {
     const path = [];
-    for (let at = element; at !== place; at = at.parentElement) path.unshift([...at.parentElement.children].indexOf(at));
+    for (let at = element; at !== container; at = at.parentElement) path.unshift([...at.parentElement.children].indexOf(at));
     return path;
   }
 
   // A section that was empty when the page was loaded has no link yet.
   function link() {
     const list = document.querySelector("nav ul");
-    for (const place of document.querySelectorAll("main > .part")) {
-      const title = place.querySelector("h2");
-      if (!title || list.querySelector(`a[href="#${place.id}"]`)) continue;
+    for (const container of document.querySelectorAll("main > .part")) {
+      const title = container.querySelector("h2");
+      if (!title || list.querySelector(`a[href="#${container.id}"]`)) continue;
       const item = document.createElement("li"), anchor = document.createElement("a");
-      anchor.href = `#${place.id}`;
+      anchor.href = `#${container.id}`;
       anchor.textContent = title.textContent;
       item.append(anchor);
       const order = [...document.querySelectorAll("main > .part")].map((each) => `#${each.id}`);
@@ -89,7 +89,7 @@
   document.addEventListener("selectionchange", () => {
     if (waiting.size && document.getSelection().isCollapsed) take(Object.fromEntries(waiting));
   });
-  // A page that nobody sees costs the run nothing.
+  // A hidden page costs the run nothing.
   document.addEventListener("visibilitychange", () => {
     if (over) return;
     if (document.hidden) { source.close(); say("Paused while hidden.", "lost"); } else connect();

@@ -47,7 +47,7 @@
     return text + (unit === "/s" ? "/s" : unit === "cores" ? " cores" : "");
   };
 
-  // --- from a place on a chart to a value of its axis, and back ---
+  // --- from a position on a chart to a value of its axis, and back ---
 
   const nines = (share) => -Math.log10(Math.max(1 - share, 1e-12));
   const ends = (figure) => [Number(figure.dataset.x0), Number(figure.dataset.x1)];
@@ -212,8 +212,8 @@
     const window = overTime(figure) ? state : {from: 0, to: 1};
     const step = (window.to - window.from) / (event.shiftKey ? 10 : 100);
     const shown = figure.shown === undefined ? (overTime(figure) ? state.at : null) : figure.shown;
-    const place = shown === null || shown === undefined ? (window.from + window.to) / 2 : shareOf(figure, shown);
-    const moves = {ArrowLeft: place - step, ArrowRight: place + step, Home: 0, End: 1};
+    const position = shown === null || shown === undefined ? (window.from + window.to) / 2 : shareOf(figure, shown);
+    const moves = {ArrowLeft: position - step, ArrowRight: position + step, Home: 0, End: 1};
     if (event.key in moves) {
       const to = limit(moves[event.key], 0, 1), value = valueAt(figure, to);
       if (!overTime(figure)) figure.shown = value;
@@ -232,8 +232,8 @@
     hidden[off ? "add" : "delete"](`${figure.id}/${number}`);
   }
   function dress(figure) {
-    if (figure.dressed) return;
-    figure.dressed = true;
+    if (figure.initialised) return;
+    figure.initialised = true;
     const picture = figure.querySelector("svg.chart");
     picture.setAttribute("tabindex", "0");
     // As a picture it would never hear of an arrow key from those who read with a screen reader.
