@@ -33,6 +33,8 @@ if TYPE_CHECKING:
 START: Final = 50
 HOLD_MIN_S: Final = 2
 
+_PATHS: Final = {"ack": "ack", "acked_push": "push/acked", "room": "room", "relay": "relay"}
+"""Where the bundled service answers each exchange."""
 _CODES: Final[dict[Ending, ExitCode]] = {
     "broke": ExitCode.PASSED,
     "highest": ExitCode.PASSED,
@@ -69,6 +71,8 @@ class CapacitySeries(Series[int, CapacityLevel, CapacityResult]):
     duration_s: float
     precision: float = 0.1
     margin: float = 0.2
+    lowest: int = 1
+    """The lowest possible level: each population needs a connection."""
     too_small: str = ""
     """Why this machine allows no level above `to`, if a higher one was asked for."""
 
@@ -156,11 +160,12 @@ class CapacitySeries(Series[int, CapacityLevel, CapacityResult]):
             demand = make_plan(scenario_of(self, target.scenario, self._step(level, target)), machine).demand
             return "; ".join(f"{each.what} ({each.change})" for each in problems(demand, machine))
 
+        series = replace(self, lowest=len(target.scenario.populations))
         if not lacking(self.to):
-            return self
+            return series
         first = bisect_left(range(self.to), True, self.start, key=lambda level: bool(lacking(level)))
         # Free memory changes until that level runs, so the search stays a little below it.
-        return replace(self, to=max(self.start, int(0.95 * first)), too_small=lacking(self.to))
+        return replace(series, to=max(self.start, int(0.95 * first)), too_small=lacking(self.to))
 
     def steps(self, target: Target) -> list[Step[int]]:
         """The first level."""
@@ -170,13 +175,16 @@ class CapacitySeries(Series[int, CapacityLevel, CapacityResult]):
         self, _planned: Sequence[Step[int]], results: Sequence[CapacityLevel], target: Target, /
     ) -> list[Step[int]]:
         """The next level, unless the search is over."""
-        level = search(results, self.start, self.to, self.precision).following
+        level = search(results, self.start, self.to, self.precision, self.lowest).following
         return [] if level is None else [self._step(level, target)]
 
     def _step(self, level: int, target: Target) -> Step[int]:
         warm_up_s = target.scenario.load.warm_up or math.ceil(self.duration_s / 10)
         settings = ramps(level) | {"load.warm_up": warm_up_s, "load.hold": warm_up_s + self.duration_s}
-        return Step(requested=level, key=str(level), settings=settings, name=level)
+        # The scenario's own ramp may start above this level.
+        settings["load.ramp_up"] = settings["load.ramp_up"] | {"start": 0}
+        path = _PATHS.get(target.scenario.populations[0].exchange.kind, "")
+        return Step(requested=level, key=str(level), settings=settings, path=path, name=level)
 
     def judge_step(self, step: FinishedStep[int]) -> CapacityLevel:
         """The result of a level's run."""
@@ -186,7 +194,7 @@ class CapacitySeries(Series[int, CapacityLevel, CapacityResult]):
         self, results: Sequence[CapacityLevel], left_out: Sequence[str | int] = (), folder: str = "", **_: Any
     ) -> CapacityResult:
         """The answer, as far as it is known. A level that breaks is what the search looks for, and no failure."""
-        found = search(results, self.start, self.to, self.precision)
+        found = search(results, self.start, self.to, self.precision, self.lowest)
         ending: Ending = "generator" if found.ending == "highest" and self.too_small else found.ending
         held, above = _runs(results, found.low, "held"), _deciding(results, found)
         broke = above if above is not None and above.state == "broke" else None

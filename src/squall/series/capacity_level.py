@@ -16,6 +16,7 @@ from squall.metrics.summary_document import ResourceFigure, Summary
 from squall.record.verdicts import Judgement
 from squall.series.base import FinishedStep, StepResult
 from squall.statistics.formatting import milliseconds, percent, rate
+from squall.units import counted
 from squall.verdict.capacity import State
 from squall.verdict.levels import connections_held, is_held
 
@@ -57,7 +58,7 @@ class CapacityLevel(StepResult, frozen=True, kw_only=True):
     @property
     def label(self) -> str:
         """Its number of connections."""
-        return f"{self.level:,} connections"
+        return counted(self.level, "connection")
 
 
 @dataclass(frozen=True, slots=True)

@@ -50,7 +50,7 @@ class Search:
     following: int | None = None
 
 
-def search(trials: Sequence[Trial], start: int, highest: int, precision: float) -> Search:
+def search(trials: Sequence[Trial], start: int, highest: int, precision: float, lowest: int = 1) -> Search:
     """The search after these runs, which are in order of time."""
     trials = [each for each in trials if each.state != "stopped"]
     if [each.admitted for each in trials[-2:]] == [0, 0]:
@@ -68,7 +68,7 @@ def search(trials: Sequence[Trial], start: int, highest: int, precision: float) 
     if high is None:
         new = start if low is None else min(2 * low, highest) if low < highest else None
     else:
-        new = _between(low or 0, high, trials, precision)
+        new = _between(low or lowest - 1, high, trials, precision)
     # The lower end is last: it also shows that the service recovered from the overload.
     unconfirmed = (each for each in (high, low) if each is not None and len(runs[each]) < 2)
     if following := new or next(unconfirmed, None):

@@ -13,6 +13,7 @@ from squall.reports.document_html import html_of
 from squall.series.base import Target
 from squall.series.capacity import CapacityResult, CapacitySeries
 from squall.series.capacity_level import CapacityLevel
+from squall.series.run import scenario_of
 
 TARGET = Target(scenario(), bundled=False)
 SERIES = CapacitySeries.requested("full", to=400)
@@ -79,6 +80,17 @@ def test_rates_are_those_delivered_and_the_margin_is_a_setting() -> None:
 def test_nothing_is_recommended_for_a_service_that_did_not_recover() -> None:
     result = answer(lambda _, number: number > 1)
     assert (result.ending, result.exit_code, result.recommended_max) == ("unsteady", 112, None)
+
+
+def test_every_level_on_the_way_down_is_possible_in_the_scenario() -> None:
+    base = scenario(
+        populations=[{"name": "a"}, {"name": "b"}], load={"ramp_up": {"kind": "exponential", "start": 40}}
+    )
+    target = Target(base, bundled=False)
+    series = SERIES.fitted(target)
+    runs = answer(lambda *_: True, series).levels
+    (last,) = series.remaining((), runs[:-1], target)
+    assert scenario_of(series, base, last).load.connections == 2
 
 
 def test_a_machine_that_is_too_small_for_the_last_level_is_the_limit() -> None:
