@@ -35,6 +35,7 @@ from benchmarks import (
     start_up,
     tools,
     tracking,
+    users,
     watched_hour,
     watching,
 )
@@ -68,6 +69,7 @@ BENCHES: Final = {
     "connect": Bench(capacity.connections_per_second, 50),
     "100k": Bench(capacity.hundred_thousand, 150),
     "tools": Bench(tools.others, 300),
+    "users": Bench(users.beside_echo_and_locust, 300),
     "start-up": Bench(start_up.of_the_command, 10),
     "steps": Bench(micro.hot_steps, 5),
     "proxy": Bench(proxied.at_five_thousand_connections, 300),

@@ -108,6 +108,7 @@ def test_users_and_compiled_sessions_run_together_on_two_workers(
     assert ran.summary["users"]["problems"] == []
     assert "talk" in (ran.folder / "report.html").read_text()
     record = open_run(ran.folder)
+    assert totals_of(record).unseen == {"people"}
     lines = exposition(totals_of(record), RunState(header=record.header)).splitlines()
     counts = [
         each for each in lines if each.startswith("squall_ws_actions_total{") and 'action="talk"' in each
@@ -242,6 +243,9 @@ def test_faults_hit_users_and_explain_their_losses(run: Run) -> None:
 
 def test_users_come_and_go_and_reconnect_by_themselves(run: Run, service: Obedient) -> None:
     code = """
+        async def prepare(self):
+            async with self.timed("think"):
+                await self.pause("1ms")
         async def run(self):
             await self.ask({"op": "login"})
             if not self.data:
@@ -263,11 +267,31 @@ RAISES = """
 
 def test_an_error_stops_the_run_and_names_its_line_but_no_secret(run: Run, tmp_path: Path) -> None:
     (tmp_path / "users.csv").write_text("token\nopensesame\nopensesame\n")
-    ran = run(RAISES, hold=600, data="users.csv")
+    ran = run(RAISES, f"--data={tmp_path}/users.csv", hold=600)
     assert ran.code == 107
     assert "chat.py:5: ValueError: invalid literal for int() with base 10: '***'" in said(ran)
     assert ran.delivery["delivered"] >= 1
     assert "opensesame" not in f"{ran.stdout}{ran.summary}{list(open_run(ran.folder).intervals)}"
+
+
+@pytest.mark.parametrize(
+    ("step", "words"),
+    [
+        ("self.send('x')", "chat.py:6: coroutine 'User.send' was never awaited"),
+        ("await self.send('x')", "chat.py:4: SystemExit: 3"),
+        ("asyncio.get_running_loop().call_soon(lambda: 1 / 0)", "chat.py:6: ZeroDivisionError"),
+    ],
+)
+def test_errors_that_python_would_not_raise_in_run_are_found(run: Run, step: str, words: str) -> None:
+    code = f"""
+        def on_message(self, message):
+            raise SystemExit(3)
+        async def run(self):
+            {step}
+    """
+    ran = run(code, hold=30)
+    assert ran.code == 107
+    assert words in said(ran)
 
 
 def test_errors_can_be_counted_instead(run: Run, service: Obedient) -> None:

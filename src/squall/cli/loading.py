@@ -33,6 +33,7 @@ _PATHS = (
     "target.tls.cert_file",
     "target.tls.key_file",
     "target.tls.key_passphrase_file",
+    "data.file",
     "outputs.out",
     "outputs.junit",
 )

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import gc
+import re
+import sys
+import warnings
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 from squall.engine.user_counters import UserCounters
 from squall.engine.user_errors import described
@@ -17,7 +21,7 @@ from squall.seeds import derive
 from squall.users.driver import Group
 from squall.users.failures import ActionFailed, Disconnected
 from squall.users.loading import runnable_class
-from squall.users.places import error_place
+from squall.users.places import SCRIPTS, error_place
 from squall.users.tasks import Tasks
 from squall.users.watchdog import Watchdog
 
@@ -37,7 +41,8 @@ class WorkerUsers:
     def __init__(self, scenario: Scenario, run_number: int, room_assignment: RoomAssignment) -> None:
         self._prefix = f"{run_number:08x}-"
         self._room_assignment = room_assignment
-        self._collected_at_bytes = 0
+        self._live_blocks = sys.getallocatedblocks()
+        self._show_warning = warnings.showwarning
         self.counters = UserCounters(scenario)
         self.classes: dict[int, type[User]] = {}
         self.groups: dict[int, Group] = {}
@@ -71,6 +76,7 @@ class WorkerUsers:
         self._watchdog = Watchdog(self.counters.count_blocked, stop_run)
         if self.classes:
             self._watchdog.start()
+            warnings.showwarning = self._on_warning  # type: ignore[assignment] # it is called by position
 
     async def close(self, sessions: Iterable[Session]) -> None:
         """Stop the users that still run, as after an error."""
@@ -82,6 +88,7 @@ class WorkerUsers:
                 await asyncio.sleep(0)  # their `finally` blocks run while the watchdog is on
         finally:
             self._watchdog.close()
+            warnings.showwarning = self._show_warning
 
     def phase_at(self, at_ns: int) -> Phase:
         """The phase that contains a time."""
@@ -102,15 +109,26 @@ class WorkerUsers:
             return True
         if not error_place(error):
             return False
-        text = f"{error_place(error)}: {type(error).__name__}"  # whose secrets to mask is not known
-        self.counters.count_problem(UserProblem("error", text))
-        if any(group.settings.on_error == "stop" for group in self.groups.values()):
-            self.stop_run(UserCodeError(text, hint="start tasks by self.spawn() to see the message"))
+        # Without its message: whose secrets to mask is not known.
+        self._count_error(
+            f"{error_place(error)}: {type(error).__name__}", "start tasks by self.spawn() to see the message"
+        )
         return True
 
-    def collect_garbage(self, resident_bytes: Callable[[], int]) -> None:
-        """User code may leave cycles. A full collection stops the loop, so it runs only when memory has doubled."""
-        if self.classes and resident_bytes() > 2 * self._collected_at_bytes:
-            if self._collected_at_bytes:
-                gc.collect()
-            self._collected_at_bytes = resident_bytes()
+    def _on_warning(self, message: Warning | str, category: Any, file: str, line: int, *rest: Any) -> None:
+        """Python only warns of a forgotten `await`; the run would pass without having sent anything."""
+        if file in SCRIPTS and re.fullmatch(r"coroutine '.*' was never awaited", str(message)):
+            self._count_error(f"{Path(file).name}:{line}: {message}", "write `await` before the call")
+        else:
+            self._show_warning(message, category, file, line, *rest)
+
+    def _count_error(self, text: str, hint: str) -> None:
+        self.counters.count_problem(UserProblem("error", text))
+        if any(group.settings.on_error == "stop" for group in self.groups.values()):
+            self.stop_run(UserCodeError(text, hint=hint))
+
+    def collect_garbage(self) -> None:
+        """Users leave cycles. A full collection stops the loop, so it runs only when the objects have doubled."""
+        if self.classes and sys.getallocatedblocks() > 2 * self._live_blocks:
+            gc.collect()
+            self._live_blocks = sys.getallocatedblocks()

@@ -34,7 +34,7 @@ COLUMNS: Final = 400
 CHARTS_SHARE: Final = 0.015
 """The share of one core for drawing charts."""
 
-FIGURES: Final = frozenset(("verdict", "messages", "stability", "events", "phases"))
+FIGURES: Final = frozenset(("verdict", "users", "messages", "stability", "events", "phases"))
 """The fragments without charts that change during a run."""
 
 _WAITING: Final = '<p class="verdict none"><strong>RUNNING</strong>: the first second is not over yet.</p>'

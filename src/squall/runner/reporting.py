@@ -112,7 +112,7 @@ def totals_of(record: RunRecord) -> Totals:
     delivery = record.header.scenario.get("delivery", {})
     tracking = Tracking.model_validate(delivery.get("tracking", {}))
     given = record.header.scenario.get("populations", ())
-    unseen = [each["name"] for each in given if each["exchange"].get("evidence") == "acknowledgement"]
+    unseen = [each["name"] for each in given if _is_unseen(each["exchange"])]
     by_whom = {each["name"]: _acknowledged_by(each["exchange"]) for each in given}
     acknowledged = {name: who for name, who in by_whom.items() if who}
     unconfirmed = [each["name"] for each in given if not _confirms(each["exchange"])]
@@ -139,6 +139,11 @@ def totals_of(record: RunRecord) -> Totals:
         totals.sampled(sample)
     totals.reconciliation = record.reconciliation
     return totals
+
+
+def _is_unseen(exchange: dict[str, Any]) -> bool:
+    kind = EXCHANGES.get(exchange.get("kind", ""))
+    return exchange.get("evidence") == "acknowledgement" or (kind is not None and kind.runs_users)
 
 
 def _confirms(exchange: dict[str, Any]) -> bool:

@@ -301,6 +301,11 @@ class ScalingSeries(Series[ScalingLevel, LevelResult, ScalingResult]):
 
         base = target.scenario
         for each in base.populations:
+            if each.exchange.runs_users:
+                raise PlanError(
+                    f"population {each.name} has users: a scaling test needs to know the message rate in advance",
+                    hint="use squall capacity, or squall run with a stepped ramp",
+                )
             if not each.rate_hz:
                 how = "its rate is 0" if each.exchange.sends else f"exchange {each.exchange.kind}"
                 raise PlanError(

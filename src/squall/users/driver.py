@@ -98,11 +98,11 @@ class Driver:
     def connected(self) -> None:
         """The link has a new connection."""
         self._loop = asyncio.get_running_loop()
-        self.is_connected, self.is_leaving = True, False
+        self.is_connected = True
 
     def disconnected(self, *, is_drained: bool = False) -> None:
         """The connection has ended. What is outstanding is unknown, or lost if there was time for it to arrive."""
-        self.is_connected = False
+        self.is_connected = self.is_leaving = False
         self.tasks.cancel()
         for each in (*self._asks, *self._expects):
             _fail(each, Disconnected("the connection has ended"))
@@ -200,7 +200,7 @@ class Driver:
         """Count a timed action, unless the planned end of the user cut it short."""
         if error is None or isinstance(error, Exception):
             self.link.count_action(action, "ok" if error is None else "failed")
-        elif not (self.is_leaving and self.is_connected):
+        elif not self.is_leaving:
             self.link.count_action(action, "unknown")
 
     # --- receiving ---

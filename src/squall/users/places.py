@@ -18,7 +18,8 @@ from typing import Any, Final
 
 _SQUALL: Final = f"{Path(__file__).parents[1]}/"
 _PYTHON: Final = f"{sysconfig.get_path('stdlib')}/"
-_LOOP: Final = ("asyncio/runners.py", "asyncio/events.py")
+_LOOP: Final = ("asyncio/runners.py", "asyncio/events.py", "/bdb.py")
+"""Frames outside these were not called by the event loop, or are stopped in a debugger."""
 
 SCRIPTS: Final[set[str]] = set()
 """The files of the loaded user classes: they are the user's code even if they are installed."""

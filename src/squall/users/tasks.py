@@ -76,10 +76,8 @@ class Tasks:
             self.flows.pop(task, None)
             if task.cancelled():
                 work.close()  # it may never have started
-            elif not flow.is_over:
-                task.result()
-            else:
-                task.exception()
+            elif task.exception() is not None and not flow.is_over:
+                task.result()  # `on_error` raised it: the event loop reports it
 
         flow = Flow()
         task = asyncio.get_running_loop().create_task(self._guarded(work, flow))

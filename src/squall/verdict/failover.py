@@ -22,7 +22,7 @@ from squall.verdict.judgement import Estimate, judge_figure, unless_exceeded
 
 REPLACED: Final = frozenset(
     ("no drop", "none lost", "none unknown", "not sent by the target's doing", "no session kept out")
-)
+) | {"no user failed", "no action failed", "no late reply"}
 """The conditions of integrity that these bounds replace, by name."""
 
 LOST_SHARE_MAX: Final = 0.001

@@ -255,8 +255,14 @@ def _unread(run: _Run) -> Cause:
 
 def _dropped(run: _Run) -> int:
     """The drops that missing messages may not show: all if nothing is sent, else those of users."""
-    selections = [Selection(population=name) for name in run.users] if run.sends else [Selection()]
-    return sum(each.dropped - each.cut for each in map(run.totals.connections, selections))
+    if not run.sends:
+        return run.connections.dropped - run.connections.cut
+    return sum(
+        count
+        for name in run.users
+        for failure, count in run.totals.connections(Selection(population=name)).troubles.items()
+        if failure.step in ("open", "opening") and failure.blame != "tester"
+    )
 
 
 def _reordered(run: _Run) -> int:
