@@ -17,6 +17,7 @@ from squall.engine.tally import NEVER_NS
 from squall.engine.user_errors import described, first_error
 from squall.engine.user_link import SessionLink
 from squall.errors import SquallError, UserCodeError
+from squall.protocols.opening import Opening, OpeningScript
 from squall.record.failures import Failure
 from squall.units import format_duration
 from squall.users.driver import POLL_S, Driver, Group
@@ -37,14 +38,19 @@ _RESTART_PAUSE_S: Final = 1.0
 
 
 class UserSession(ProtocolSession):
-    """See the module. It is its own protocol handler."""
-
-    opening: Any
+    """See the module. It is its own protocol handler, and runs the opening itself: the handshake follows that."""
 
     def __init__(
-        self, number: int, index: int, context: PopulationContext, script: object, users: WorkerUsers
+        self,
+        number: int,
+        index: int,
+        context: PopulationContext,
+        script: OpeningScript | None,
+        users: WorkerUsers,
     ) -> None:
-        super().__init__(number, index, context, self, script)
+        super().__init__(number, index, context, self, None)
+        self._script = script
+        self._opening: Opening | None = None
         self.stream.orders = False
         self._users = users
         self._loop = asyncio.get_running_loop()
@@ -99,10 +105,13 @@ class UserSession(ProtocolSession):
         self._is_logging_out = False
         self._link.begin()
         self._driver.connected()
-        if self.script is None and type(self._driver.user).handshake is not User.handshake:
+        if self._script is not None:
+            self.state, self._opening = OPENING, Opening(self._script)
+            self._take_turn(self._opening.begin(now), now)
+        elif type(self._driver.user).handshake is not User.handshake:
             self._begin_handshake()
         else:
-            super().may_send(now)
+            self.begin_traffic(now)
 
     def _take_turn(self, turn: Any, now: int) -> None:
         if not turn.is_over or turn.failed:
@@ -110,7 +119,7 @@ class UserSession(ProtocolSession):
             return
         for text in turn.says:
             self._link.send(text.encode(), True)
-        self.opening = None
+        self._opening = None
         self._begin_handshake()
 
     def _begin_handshake(self) -> None:
@@ -126,10 +135,8 @@ class UserSession(ProtocolSession):
 
     def on_opening_timeout(self) -> None:
         """The opening or the handshake took too long."""
-        if self.opening is not None:
-            super().on_opening_timeout()
-        elif self.state == OPENING:
-            self.opening_failed("timeout_in_handshake")
+        if self.state == OPENING:
+            self.opening_failed("timeout_in_handshake" if self._opening is None else self._opening.late())
 
     def begin_traffic(self, now: int) -> None:
         """Start the user's `run`."""
@@ -147,12 +154,13 @@ class UserSession(ProtocolSession):
             text = f"{type(user).__name__}.run() returned at once; the user only held its connection"
             self._link.count_problem("idle", text)
 
-    def begin(self) -> None:
-        """Part of `ProtocolHandler`."""
-
     def read(self, frame: Any) -> None:
         """Part of `ProtocolHandler`."""
-        self._driver.received(*frame)
+        turn = None if self._opening is None or self.state != OPENING else self._opening.read(frame)
+        if turn is None:
+            self._driver.received(*frame)
+        else:
+            self._take_turn(turn, frame.at_ns)
 
     def _enter(self, event: object, frame: object, now: int) -> None:
         """The link has counted the message."""

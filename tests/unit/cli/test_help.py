@@ -25,6 +25,7 @@ Squall = Callable[..., Any]
 GROUP: Any = typer.main.get_command(app)
 CLUSTER = [f"cluster {name}" for name in GROUP.commands["cluster"].commands]
 COMMANDS = sorted({*GROUP.commands, *CLUSTER} - {"cluster"})
+USERS = {"exchange": {"kind": "user", "script": "chat:Chat"}}
 TARGET = {"target.url": Override("ws://127.0.0.1:1/", "the test")}
 
 
@@ -78,8 +79,9 @@ def test_each_example_is_understood(squall: Squall, name: str) -> None:
 @pytest.mark.parametrize("flag", [each for each in FLAGS if each.default], ids=lambda flag: flag.name)
 def test_a_default_that_is_shown_is_the_one_that_holds(flag: Flag) -> None:
     value: Any = {"yes": True, "no": False}.get(flag.default, flag.default)
-    given = load_scenario({}, overrides=TARGET | {flag.setting: Override(value, "the test")}).scenario
-    usual = load_scenario({}, overrides=TARGET).scenario
+    base = USERS if flag.setting == "exchange.on_error" else {}
+    given = load_scenario(base, overrides=TARGET | {flag.setting: Override(value, "the test")}).scenario
+    usual = load_scenario(base, overrides=TARGET).scenario
     if flag.setting == "load.ramp_up.duration":  # the shape fills it in
         machine = this_machine(())
         assert plan_lines(make_plan(given, machine)) == plan_lines(make_plan(usual, machine))
@@ -88,7 +90,7 @@ def test_a_default_that_is_shown_is_the_one_that_holds(flag: Flag) -> None:
 
 
 def test_a_flag_without_a_default_has_none_that_could_be_shown() -> None:
-    settings = redacted(load_scenario({}, overrides=TARGET).scenario)
+    settings = redacted(load_scenario(USERS, overrides=TARGET).scenario)
     for flag in FLAGS:
         value: Any = settings["populations"][0] | settings
         for part in flag.setting.split("."):
