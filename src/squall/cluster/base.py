@@ -10,6 +10,9 @@ Action = Literal[
 Check = Literal["check", "peer_check"]
 """Whether a node serves, and whether it reaches the other nodes."""
 
+Observer = Literal["health_check", "load_balancer"]
+"""The parts of a cluster that detect a failed node."""
+
 UNDONE_BY: Final[dict[Action, Action]] = {
     "stop": "start",
     "kill": "start",
@@ -35,8 +38,8 @@ class Cluster(Protocol):
     def actions(self) -> frozenset[Action]:
         """What it can do."""
 
-    async def act(self, action: Action, node: str) -> None:
-        """Carry out an action, and return when it is done.
+    async def act(self, action: Action, node: str) -> str | None:
+        """Carry out an action; when it is done, return the end of its output, if it has any.
 
         Raises:
             EnvironmentFailure: it failed or took too long; the message has the end of its output.
@@ -44,6 +47,9 @@ class Cluster(Protocol):
 
     async def is_up(self, node: str, check: Check = "check") -> bool | None:
         """Whether a node passes a check; None if the cluster has no way to find out."""
+
+    async def sees_up(self, observer: Observer, node: str) -> bool | None:
+        """Whether an observer considers a node to be up; None if it cannot be asked."""
 
     def command(self, action: Action | Check, node: str) -> str:
         """The shell command that does the same, or finds out whether the node is up; "" if there is none."""

@@ -1,7 +1,7 @@
 """The user's own cluster: everything that is done to a node is a shell command.
 
 A command has a session of its own, so Ctrl-C does not reach it, and a time-out, after which its process group is killed.
-The end of its output is kept for the error. Commands and output are shown with their secrets masked.
+The end of its output is kept. Commands and output are shown with their secrets masked.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import tempfile
 from contextlib import suppress
 from typing import Final, get_args
 
-from squall.cluster.base import UNDONE_BY, Action, Check
+from squall.cluster.base import UNDONE_BY, Action, Check, Observer
 from squall.cluster.presets import templates_of
 from squall.errors import EnvironmentFailure
 from squall.scenario.cluster import NODE, Cluster, public_command
@@ -54,8 +54,8 @@ class CommandCluster:
         """What it has commands for."""
         return frozenset(action for action in get_args(Action) if action in self._templates)
 
-    async def act(self, action: Action, node: str) -> None:
-        """Run the command of an action.
+    async def act(self, action: Action, node: str) -> str:
+        """Run the command of an action, and return the end of its output.
 
         Raises:
             EnvironmentFailure: it failed or took too long; the message has the end of its output.
@@ -64,7 +64,7 @@ class CommandCluster:
         held = self._held if action in UNDONE_BY else ()
         code, output = await _run(command, limit_s, held)
         if code == 0:
-            return
+            return public_command(output)
         how = (
             f"took longer than {format_duration(limit_s)}"
             if code is None
@@ -77,18 +77,26 @@ class CommandCluster:
 
     async def is_up(self, node: str, check: Check = "check") -> bool | None:
         """Whether the check succeeds; None if there is none, or this machine cannot run it."""
-        command = self.command(check, node)
-        if not command:
-            return None
-        try:
-            code, _ = await _run(command, CHECK_MAX_S)
-        except EnvironmentFailure:
-            return None
-        return code == 0
+        return await _succeeds(self.command(check, node))
+
+    async def sees_up(self, observer: Observer, node: str) -> bool | None:
+        """Whether the observer's command succeeds; None as for `is_up`."""
+        command = getattr(self._settings.observers, observer)
+        return None if command is None else await _succeeds(command.get_secret_value().replace(NODE, node))
 
     def command(self, action: Action | Check, node: str) -> str:
         """The shell command for an action or the check, secrets included; "" if there is none."""
         return self._templates.get(action, "").replace(NODE, node)
+
+
+async def _succeeds(check: str) -> bool | None:
+    if not check:
+        return None
+    try:
+        code, _ = await _run(check, CHECK_MAX_S)
+    except EnvironmentFailure:
+        return None
+    return code == 0
 
 
 async def _run(command: str, limit_s: float, held: tuple[int, ...] = ()) -> tuple[int | None, str]:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from squall.cluster.base import UNDONE_BY, Action
 from squall.cluster.presets import templates_of
 from squall.faults.client import window_s
-from squall.faults.node import NodeFault, nodes_of
+from squall.faults.node import NodeFault, is_node_fault, nodes_of
 from squall.scenario.cluster import GROUPS, NODE, Cluster, public_command
 from squall.scenario.mistakes import Finding, did_you_mean
 from squall.scenario.models import Scenario
@@ -16,7 +16,7 @@ from squall.units import format_duration
 
 def node_findings(scenario: Scenario, hold_s: float) -> Iterator[Finding]:
     """Problems of a scenario's node faults in a hold of this length."""
-    faults = [(index, fault) for index, fault in enumerate(scenario.faults) if isinstance(fault, NodeFault)]
+    faults = [(index, fault) for index, fault in enumerate(scenario.faults) if is_node_fault(fault)]
     cluster = scenario.cluster
     if cluster is None:
         yield from (

@@ -7,7 +7,7 @@ a minority, a majority or all of the cluster's; those are drawn from the seed. `
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import ClassVar, Final, Literal
+from typing import ClassVar, Final, Literal, TypeGuard
 
 from pydantic import Field, field_validator
 
@@ -106,6 +106,11 @@ _SIZES: Final[dict[str, Callable[[int], int]]] = {
     "all": lambda many: many,
 }
 """How many of a number of nodes each word means."""
+
+
+def is_node_fault(fault: FaultKind) -> TypeGuard[NodeFault]:
+    """Whether the cluster carries it out."""
+    return fault.carried_out_by == "cluster"
 
 
 def nodes_of(fault: NodeFault, cluster: Cluster, seed: int) -> tuple[str, ...]:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from squall.cluster.plan import node_findings, nodes_in_words
 from squall.errors import PlanError
 from squall.faults.client import RunFault, faults_of, is_whole_run, window_findings
-from squall.faults.node import NodeFault
+from squall.faults.node import is_node_fault
 from squall.faults.proxies import proxies_for
 from squall.profiles.base import duration_in_words
 from squall.scenario.mistakes import path_text
@@ -47,7 +47,7 @@ def faults_in_words(scenario: Scenario) -> list[str]:
 
 def _struck(fault: RunFault, scenario: Scenario) -> str:
     """What it applies to, and how much of it."""
-    if isinstance(fault, NodeFault):
+    if is_node_fault(fault):
         return nodes_in_words(fault, scenario)
     kind = "" if fault.label == fault.kind else f" ({fault.kind})"
     if fault.acts_on == "session":

@@ -26,20 +26,35 @@ from squall.cluster.commands import CommandCluster
 from squall.cluster.guard import Broken, Guard
 from squall.errors import EnvironmentFailure, SquallError
 from squall.faults.client import window_s
-from squall.faults.node import NodeFault, nodes_of
-from squall.record.snapshots import FAULT, FAULT_HEALED, FAULT_ORDERED, NODE_DOWN, NODE_UP, Event
+from squall.faults.node import NodeFault, is_node_fault, nodes_of
+from squall.record.snapshots import (
+    FAULT,
+    FAULT_HEALED,
+    FAULT_ORDERED,
+    HEALING_ORDERED,
+    HEALTH_CHECK_FAILED,
+    NODE_DOWN,
+    NODE_REMOVED,
+    NODE_UP,
+    Event,
+)
 from squall.runner.masking import masker
 from squall.scenario.cluster import Cluster, public_command
 from squall.scenario.models import Scenario
 from squall.units import format_duration
 
 _NS: Final = 1_000_000_000
-_LOOK_S: Final = 0.1
+_POLL_S: Final = 0.1
 """Between two checks while a node is expected to go down, or to come back."""
 _LONGEST_S: Final = 7 * 86_400.0
 """How long a fault lasts that has no end, in a run without a planned hold: until the run ends."""
-_GLANCE_S: Final = 1.0
+_SLOW_POLL_S: Final = 1.0
 """Between two checks of a broken node, which may come back by itself, and between two attempts to heal one."""
+_DETECTED: Final[dict[base.Observer, tuple[str, str]]] = {
+    "health_check": (HEALTH_CHECK_FAILED, "the health check failed"),
+    "load_balancer": (NODE_REMOVED, "the load balancer removed the node"),
+}
+"""Kind and text of the event for each observer that detects a broken node."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,7 +143,7 @@ class NodeFaults:
         failed: Callable[[SquallError], None],
     ) -> None:
         self._settings = scenario.cluster
-        self._faults = [fault for fault in scenario.faults if isinstance(fault, NodeFault)]
+        self._faults = [fault for fault in scenario.faults if is_node_fault(fault)]
         self._nodes = {
             fault.label: nodes_of(fault, scenario.cluster, scenario.seed)
             for fault in self._faults
@@ -147,14 +162,16 @@ class NodeFaults:
         """The time limit of a command; 0 until the cluster is found."""
         self._has: dict[base.Check, bool] = {}
         """Whether the cluster has a check."""
+        self._observers: dict[str, list[base.Observer]] = {}
+        """By node, the observers that saw it up before its fault."""
         self._group = asyncio.TaskGroup()
         self._tasks: list[asyncio.Task[None]] = []
         self._waits: set[asyncio.Task[bool]] = set()
         self._is_over = False
-        self._turns: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
+        self._locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._down: dict[str, set[str]] = {}
         """By fault that is on, its nodes that are not up again."""
-        self._left: dict[str, str] = {}
+        self._unhealed: dict[str, str] = {}
         """By node that could not be healed, the command that does it."""
         self.not_healed: EnvironmentFailure | None = None
         """Names the nodes that are still broken, and the commands that heal them."""
@@ -209,6 +226,20 @@ class NodeFaults:
                     f"{node} is not {_PASSES[check]}, says its check",
                     hint=f"the check is {self._shown(check, node)}",
                 )
+            await self._find_observers(node)
+
+    async def _find_observers(self, node: str) -> None:
+        """Use only observers that see the node up: a command that always fails would look like instant detection."""
+        self._observers[node] = []
+        for observer in _DETECTED if node in self._cluster.nodes else ():
+            is_up = await self._cluster.sees_up(observer, node)
+            if is_up:
+                self._observers[node].append(observer)
+            elif is_up is False:
+                text = (
+                    f"observer {observer} reports {node} as down before its fault: detection is not measured"
+                )
+                self._happened(Event(at_ns=0, kind="observer_unused", text=text, node=node))
 
     async def _open(self, settings: Cluster) -> None:
         """Start the guard, and find the cluster."""
@@ -244,8 +275,8 @@ class NodeFaults:
         """One fault of one node, from the start of its window until the node is healed."""
         if not await self._until(target.from_ns):
             return
-        async with self._turns[target.node]:
-            if target.node in self._left or not await self._until(0):
+        async with self._locks[target.node]:
+            if target.node in self._unhealed or not await self._until(0):
                 return
             try:
                 self._prepare(target)
@@ -253,13 +284,31 @@ class NodeFaults:
                 self._failed(error)
                 return
             is_back = False
+            observing = [
+                self._group.create_task(self._observe(observer, target))
+                for observer in self._observers[target.node]
+            ]
             try:
                 await self._break(target)
                 is_back = await self._stay(target)
             except SquallError as error:
                 self._fail(error)
             finally:
+                for task in observing:
+                    task.cancel()
                 await asyncio.shield(self._heal(target, is_back=is_back))
+
+    async def _observe(self, observer: base.Observer, target: _Target) -> None:
+        """Record when an observer detects the broken node."""
+        while await self._cluster.sees_up(observer, target.node) is not False:  # noqa: ASYNC110 - can only be polled
+            await asyncio.sleep(_POLL_S)
+        kind, text = _DETECTED[observer]
+        self._record(kind, target, f"{target}: {text}")
+
+    async def _act(self, action: base.Action, target: _Target) -> None:
+        """Run an action, and record its output."""
+        if output := await self._cluster.act(action, target.node):
+            self._record("command_output", target, self._mask(f"output of {action} {target.node}: {output}"))
 
     def _prepare(self, target: _Target) -> None:
         """Tell the guard how to heal the node, before it is broken.
@@ -291,18 +340,18 @@ class NodeFaults:
         Raises:
             EnvironmentFailure: the command failed, or the node stays up.
         """
-        self._say(FAULT_ORDERED, target, f"{target} is ordered")
+        self._record(FAULT_ORDERED, target, f"{target} is ordered")
         latest_ns = self._now_ns() + round(2 * self._limit_s * _NS)  # for the command, and for its effect
-        looking = self._group.create_task(self._seen(target, up=False, until_ns=latest_ns))
+        polling = self._group.create_task(self._seen(target, up=False, until_ns=latest_ns))
         try:
-            await self._cluster.act(target.fault.kind, target.node)
+            await self._act(target.fault.kind, target)
             at_ns = self._now_ns()
-            seen = None if target.is_restart and not looking.done() else await looking
+            seen = None if target.is_restart and not polling.done() else await polling
             seen_ns = None if seen is None else down_since(seen, at_ns)
         finally:
-            looking.cancel()
+            polling.cancel()
         if seen_ns is None and self._has[target.check] and not target.is_restart:
-            # The run may have ended meanwhile, and with it the looking.
+            # The run may have ended meanwhile, and with it the polling.
             if await self._is_up(target):
                 raise EnvironmentFailure(
                     f"{target}: the command succeeded, but its check says that the node is still {_PASSES[target.check]}",
@@ -312,7 +361,7 @@ class NodeFaults:
         is_first = target.fault.label not in self._down
         self._down.setdefault(target.fault.label, set(self._nodes[target.fault.label]))
         length = f", for {format_duration(target.length_s)}" if target.length_s else ""
-        self._say(
+        self._record(
             FAULT if is_first else NODE_DOWN,
             target,
             f"{target} is on{length}",
@@ -325,17 +374,17 @@ class NodeFaults:
         """Wait for the end of the fault; true, and earlier, if the node comes back by itself."""
         if target.is_restart:
             return False
-        looks = self._seen(target, up=True, until_ns=target.until_ns, every_s=_GLANCE_S)
-        looking = self._group.create_task(looks)
+        polls = self._seen(target, up=True, until_ns=target.until_ns, every_s=_SLOW_POLL_S)
+        polling = self._group.create_task(polls)
         waiting = self._group.create_task(self._until(target.until_ns))
         try:
-            await asyncio.wait({looking, waiting}, return_when=asyncio.FIRST_COMPLETED)
-            seen = looking.result() if looking.done() else None
+            await asyncio.wait({polling, waiting}, return_when=asyncio.FIRST_COMPLETED)
+            seen = polling.result() if polling.done() else None
             if seen is None:
                 await waiting
                 return False
         finally:
-            looking.cancel()  # a check of a frozen node may hang, and healing does not wait for it
+            polling.cancel()  # a check of a frozen node may hang, and healing does not wait for it
             waiting.cancel()
         self._back(target, seen.ended_ns, by_itself=True)
         return True
@@ -344,17 +393,18 @@ class NodeFaults:
         """Heal the node, and wait until it is up; if that fails, remember the command."""
         node = target.node
         if not target.is_restart or not await self._returns(target):
-            self._say("healing_ordered", target, f"{target}: healing is ordered")
+            self._record(HEALING_ORDERED, target, f"{target}: healing is ordered")
             problem = await self._undo(target)
             if not problem and not is_back and not await self._returns(target):
                 problem = f"its check says that it is not {_PASSES[target.check]}"
             if problem:
-                self._left[node] = self._shown(target.healing, node)
+                self._unhealed[node] = self._shown(target.healing, node)
                 text = self._mask(f"{node} is NOT healed: {problem}")
-                self._say("not_healed", target, f"{text}; by hand: {self._left[node]}")
+                self._record("not_healed", target, f"{text}; by hand: {self._unhealed[node]}")
                 self._failed(EnvironmentFailure(text))
                 self.not_healed = EnvironmentFailure(
-                    f"not healed: {', '.join(self._left)}", hint=f"by hand: {'; '.join(self._left.values())}"
+                    f"not healed: {', '.join(self._unhealed)}",
+                    hint=f"by hand: {'; '.join(self._unhealed.values())}",
                 )
         with suppress(OSError):  # it has ended, and the node is healed or named
             self._guard.healed(node)
@@ -364,7 +414,7 @@ class NodeFaults:
         latest_ns = self._now_ns() + round(self._limit_s * _NS)
         while True:
             try:
-                await self._cluster.act(target.healing, target.node)
+                await self._act(target.healing, target)
             except EnvironmentFailure as error:
                 if await self._is_up(target):
                     return ""  # what fails may have nothing left to do
@@ -372,7 +422,7 @@ class NodeFaults:
                     return error.message
             else:
                 return ""
-            await asyncio.sleep(_GLANCE_S)
+            await asyncio.sleep(_SLOW_POLL_S)
 
     async def _returns(self, target: _Target) -> bool:
         """Wait for a limited time until the node is up; without a check it is."""
@@ -389,12 +439,12 @@ class NodeFaults:
         down.discard(target.node)
         kind = NODE_UP if down else FAULT_HEALED
         how = " by itself" if by_itself else ""
-        self._say(
+        self._record(
             kind, target, f"{target} is over, the node is up{how}", at_ns=up_ns, verified=up_ns is not None
         )
 
     async def _seen(
-        self, target: _Target, *, up: bool, until_ns: int, every_s: float = _LOOK_S, after_end: bool = False
+        self, target: _Target, *, up: bool, until_ns: int, every_s: float = _POLL_S, after_end: bool = False
     ) -> Look | None:
         """The first check that says that the node is up, or down; None if none does in time."""
         other_ns = 0
@@ -443,7 +493,7 @@ class NodeFaults:
     def _fail(self, error: SquallError) -> None:
         self._failed(EnvironmentFailure(self._mask(error.message), hint=self._mask(error.hint)))
 
-    def _say(
+    def _record(
         self,
         kind: str,
         target: _Target,

@@ -49,15 +49,21 @@ def listed(names: Any) -> Any:
     return [name.strip() for name in names.split(",")] if isinstance(names, str) else names
 
 
-class Commands(Model):
+class _CommandTable(Model):
+    @field_serializer("*", when_used="json")
+    def _without_secrets(self, command: SecretStr | None) -> str | None:
+        return None if command is None else public_command(command.get_secret_value())
+
+
+class Commands(_CommandTable):
     """Shell commands that do something to one node, `{node}`. They replace those of `by`; what has none cannot be done."""
 
-    stop: Command = Field(None, min_length=1, description="let it end in order")
-    kill: Command = Field(None, min_length=1, description="end it at once")
+    stop: Command = Field(None, min_length=1, description="shut it down gracefully")
+    kill: Command = Field(None, min_length=1, description="kill it")
     start: Command = Field(None, min_length=1, description="start it again; heals stop and kill")
     pause: Command = Field(None, min_length=1, description="freeze it")
-    resume: Command = Field(None, min_length=1, description="let it go on; heals pause")
-    restart: Command = Field(None, min_length=1, description="end it in order and start it again")
+    resume: Command = Field(None, min_length=1, description="unfreeze it; heals pause")
+    restart: Command = Field(None, min_length=1, description="shut it down gracefully and start it again")
     isolate: Command = Field(None, min_length=1, description="cut it off from the network")
     reconnect: Command = Field(
         None, min_length=1, description="connect it to the network again; heals isolate"
@@ -69,9 +75,18 @@ class Commands(Model):
         None, min_length=1, description="connect it to the other nodes again; heals partition"
     )
 
-    @field_serializer("*", when_used="json")
-    def _without_secrets(self, command: SecretStr | None) -> str | None:
-        return None if command is None else public_command(command.get_secret_value())
+
+class Observers(_CommandTable):
+    """Shell commands that ask the cluster about `{node}`, so that the report shows when it detected a fault."""
+
+    health_check: Command = Field(
+        None,
+        min_length=1,
+        description="succeeds while the cluster's health check reports the node as healthy",
+    )
+    load_balancer: Command = Field(
+        None, min_length=1, description="succeeds while the load balancer sends new connections to the node"
+    )
 
 
 class Cluster(Model):
@@ -104,6 +119,9 @@ class Cluster(Model):
     commands: Commands = Field(
         Commands(), validate_default=True, description="commands of your own, which may contain pipes"
     )
+    observers: Observers = Field(
+        Observers(), description="commands that ask the health check and the load balancer about a node"
+    )
     timeout: Duration = Field(
         60.0,
         gt=0,
@@ -124,13 +142,13 @@ class Cluster(Model):
         report(_name_mistakes(names, info.data.get("nodes", ())))
         return names
 
-    @field_validator("commands", "check", "peer_check")
+    @field_validator("commands", "observers", "check", "peer_check")
     @classmethod
     def _name_the_node(
-        cls, given: Commands | SecretStr | None, info: ValidationInfo
-    ) -> Commands | SecretStr | None:
+        cls, given: _CommandTable | SecretStr | None, info: ValidationInfo
+    ) -> _CommandTable | SecretStr | None:
         many = len((*info.data.get("nodes", ()), *info.data.get("load_balancers", ()))) > 1
-        named = given if isinstance(given, Commands) else [("", given)]
+        named = given if isinstance(given, _CommandTable) else [("", given)]
         report(
             ((name,) if name else (), f"has no {NODE}, and there are several nodes")
             for name, command in named
@@ -149,7 +167,7 @@ def _name_mistakes(names: Iterable[str], others: Iterable[str]) -> Iterator[Find
         if _NAME.fullmatch(name) is None:
             yield (
                 (index,),
-                "is no name of a node: letters, digits and . _ @ : - are, and the first is no sign",
+                "is no name of a node: use letters, digits and . _ @ : -, and start with a letter or digit",
             )
         elif name in GROUPS:
             yield (index,), f"means some of the nodes in a fault ({', '.join(GROUPS)}): give it another name"
@@ -167,7 +185,12 @@ def public_command(text: str) -> str:
 
 def command_secrets(cluster: Cluster) -> Iterator[str]:
     """What `public_command` masks in the commands of a cluster."""
-    for _, command in (*cluster.commands, ("check", cluster.check), ("peer_check", cluster.peer_check)):
+    for _, command in (
+        *cluster.commands,
+        *cluster.observers,
+        ("check", cluster.check),
+        ("peer_check", cluster.peer_check),
+    ):
         for pattern in _SECRETS:
             for match in pattern.finditer("" if command is None else command.get_secret_value()):
                 if _shown(match["value"]) == MASK:

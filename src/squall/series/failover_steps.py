@@ -25,7 +25,7 @@ import msgspec
 
 from squall.cluster.plan import node_findings
 from squall.errors import PlanError
-from squall.faults.node import NodeFault
+from squall.faults.node import is_node_fault
 from squall.findings.advice import Recommendation
 from squall.findings.failover import BEFORE_S, WATCHED_MAX_S, Failovers, is_back
 from squall.findings.outages import served_in
@@ -311,7 +311,7 @@ class FailoverSteps(ABC):
         settings = fault_of(failure_type, cluster, affected_nodes, recovery_s)
         settings |= {"name": name} | ({} if lasts is None else {"for": seconds("lasts", lasts)})
         (fault,) = self._with({"faults": [settings]}).faults
-        if not isinstance(fault, NodeFault):
+        if not is_node_fault(fault):
             raise TypeError(f"{failure_type} is no fault of nodes")
         planned = run.plan.scenario.model_copy(update={"faults": (fault,)})
         if problems := [text for _, text in node_findings(planned, WATCHED_MAX_S)]:

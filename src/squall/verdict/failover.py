@@ -11,7 +11,7 @@ import math
 from collections.abc import Iterator
 from typing import Final
 
-from squall.faults.node import NodeFault, nodes_of
+from squall.faults.node import NodeFault, is_node_fault, nodes_of
 from squall.metrics.totals import Totals
 from squall.record.findings import STEADY_S, Failover
 from squall.record.verdicts import Judgement
@@ -33,7 +33,7 @@ def judge_failovers(scenario: Scenario, totals: Totals) -> list[Judgement]:
     """The judgements on all faults of nodes; none where the scenario replaces integrity by its own bounds."""
     if not scenario.delivery.integrity:
         return []
-    faults = [fault for fault in scenario.faults if isinstance(fault, NodeFault)]
+    faults = [fault for fault in scenario.faults if is_node_fault(fault)]
     seen: dict[str, Failover] = {each.name: each for each in totals.sections().get("failovers", ())}
     judged = [each for fault in faults for each in _judged(fault, seen.get(fault.label), scenario)]
     return [*judged, _lost(totals)] if faults else []

@@ -50,7 +50,11 @@ class Clock(LiveView):
 
     start_ns = 0
 
+    def __init__(self) -> None:
+        self.texts: dict[str, str] = {}
+
     def happened(self, event: Event) -> None:
+        self.texts[event.kind] = event.text
         if event.kind == "fault_ordered":
             self.start_ns = time.monotonic_ns() - event.at_ns
 
@@ -105,3 +109,41 @@ def test_the_times_agree_with_the_log_of_the_cluster(
         assert SILENCE_S * 0.9 <= found.detection_s <= SILENCE_S + 0.5
     else:
         assert found.detection_s < 0.2
+
+
+def test_detection_by_health_check_and_load_balancer_agrees_with_the_log(
+    cluster: BundledCluster, make: Callable[..., Scenario], run: Callable[..., RunResult]
+) -> None:
+    scenario = make(
+        {"hold": 6, "reconnect": {"after_drop": True}},
+        target={"url": cluster.urls[0]},
+        cluster={"by": "bundled", "nodes": list(cluster.nodes)},
+        faults=[{"kind": "kill", "nodes": [NODE], "at": 1}],
+    )
+    clock = Clock()
+    [found] = run(scenario, clock).summary.faults.failovers
+    log = [each for each in read_events(Path(cluster.log)) if each.name == NODE]
+    for event, after_s in (("missed", found.health_check_s), ("taken_out", found.load_balancer_s)):
+        logged_s = (next(each.at_ns for each in log if each.event == event) - clock.start_ns) / 1e9
+        assert -TICK_S <= found.zero_s + after_s - logged_s < 0.45  # below the time between two checks
+
+
+def test_observers_can_be_commands_and_one_that_always_fails_is_not_used(
+    make: Callable[..., Scenario], run: Callable[..., RunResult], tmp_path: Path
+) -> None:
+    down = tmp_path / "down"
+    scenario = make(
+        {"hold": 4},
+        cluster={
+            "nodes": ["a"],
+            "commands": {"kill": f"(sleep 1; touch {down}) & echo killed token=hunter2", "start": "true"},
+            "observers": {"load_balancer": f"test ! -e {down}", "health_check": "false"},
+        },
+        faults=[{"kind": "kill", "at": 0.2}],
+    )
+    clock = Clock()
+    [found] = run(scenario, clock).summary.faults.failovers
+    assert found.health_check_s is None
+    assert found.zero_s + found.load_balancer_s >= found.ordered_s + 1
+    assert "health_check reports a as down" in clock.texts["observer_unused"]
+    assert clock.texts["command_output"] == "output of kill a: killed token=***"

@@ -11,18 +11,24 @@ import asyncio
 import sys
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import Final, get_args
 
 import msgspec
 
 from squall.child import Child
-from squall.cluster.base import Action, Check
+from squall.cluster.base import Action, Check, Observer
 from squall.cluster.bundled.control import Answer, Request, ServerStatus, ask
+from squall.cluster.bundled.event_log import read_events
 from squall.cluster.bundled.settings import DEFAULT_NAME, ClusterSettings, folder_of, no_member
 from squall.errors import EnvironmentFailure, PlanError
 
 _CHECKS: Final = {"check": "status", "peer_check": "status --peers"}
 _HEALS: Final = frozenset[Action]({"resume", "start", "reconnect", "rejoin"})
+_MEANS_UP: Final[dict[Observer, dict[str, bool]]] = {
+    "health_check": {"missed": False, "answered": True},
+    "load_balancer": {"taken_out": False, "taken_back": True},
+}
 
 
 class BundledCluster:
@@ -78,6 +84,15 @@ class BundledCluster:
         if server.is_partitioned is None:
             raise no_member(node)
         return not server.is_partitioned
+
+    async def sees_up(self, observer: Observer, node: str) -> bool | None:
+        """The observer's last entry on a node in the log; None if the log is gone."""
+        means_up = _MEANS_UP[observer]
+        try:
+            events = [each.event for each in read_events(Path(self.log)) if each.name == node]
+        except OSError:
+            return None
+        return next((means_up[event] for event in reversed(events) if event in means_up), True)
 
     async def status(self, *servers: str) -> tuple[ServerStatus, ...]:
         """How these load balancers and nodes are, or all. Raises like `act`."""
