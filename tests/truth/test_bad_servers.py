@@ -277,7 +277,8 @@ def test_invalid_utf8_is_damage_and_the_connection_is_kept(tmp_path: Path) -> No
     assert sorted(event.stream for event in told) == [0, 1, 2], "once a connection"
     assert all("1007" in event.text for event in told)
     assert (
-        f"no UTF-8: {got['corrupted_body']}; RFC 6455 would close such a connection with 1007" in ran.stdout
+        f"invalid UTF-8: {got['corrupted_body']}; RFC 6455 would close such a connection with 1007"
+        in ran.stdout
     )
 
 

@@ -114,7 +114,7 @@ def test_a_header_is_stronger_than_the_user_of_the_url(tmp_path: Path) -> None:
             {"url": "ws://127.0.0.1:1/", "subprotocols": ["{room}"]},
             "column room: a sub-protocol takes letters",
         ),
-        ({"url": "ws://{user}.example/"}, "cannot stand in the host or port"),
+        ({"url": "ws://{user}.example/"}, "cannot be used in the host or port"),
     ],
 )
 def test_what_cannot_be_filled_is_refused_before_anything_is_sent(

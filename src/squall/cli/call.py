@@ -81,7 +81,7 @@ def _usage_error(state: State, error: Exception) -> int:
         message = message.replace(argument, public_argument(argument))
     context = getattr(error, "ctx", None)
     path = context.command_path if context is not None else "squall"
-    state.complain(message, f"`{path} --help` lists what there is")
+    state.complain(message, f"`{path} --help` lists the options")
     return int(ExitCode.SCENARIO)
 
 

@@ -51,7 +51,7 @@ class SystemInfo:
     clock_resolution_s: float
     has_timerfd: bool
     reason_for_sleep: str
-    """Why processors cannot be kept from going idle; empty if they can."""
+    """Why CPUs cannot be kept from going idle; empty if they can."""
     can_list_sockets: bool
 
 
@@ -182,8 +182,8 @@ def _sleep(facts: SystemInfo) -> Iterator[str]:
         return
     yield f"CPU idle states: allowed, which can delay sends ({facts.reason_for_sleep})"
     yield (
-        "  → on a virtual machine that can be milliseconds, which count as squall's own lag; root may keep them"
-        f" awake, or whoever may write {DEVICE}"
+        "  → on a virtual machine that can be milliseconds, which count as squall's own lag; to avoid it, run"
+        " as root or with write access to {DEVICE}"
     )
 
 

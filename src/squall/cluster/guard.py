@@ -84,7 +84,7 @@ class Guard:
         self._tell(broken)
 
     def healed(self, node: str) -> None:
-        """A node is no longer the guard's affair.
+        """Stop guarding a node.
 
         Raises:
             OSError: the guard has ended.
@@ -166,7 +166,7 @@ def _succeeds(process: subprocess.Popen[bytes], limit_s: float) -> bool:
 
 
 def _say(text: str) -> None:
-    with suppress(OSError):  # nobody reads it any more
+    with suppress(OSError):  # the reader is gone
         sys.stderr.write(f"{text}\n")
 
 

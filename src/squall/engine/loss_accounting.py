@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from squall.engine.session import Session
     from squall.engine.tally import MessageTally
 
-_INVALID_TEXT = "text that is no UTF-8: RFC 6455 would have us close with 1007; kept, and judged as damage"
+_INVALID_TEXT = "invalid UTF-8 in a text message: counted as corrupted, not closed with 1007 as in RFC 6455"
 
 
 def count_late(

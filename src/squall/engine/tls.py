@@ -62,7 +62,7 @@ def _load_own(context: ssl.SSLContext, tls: Tls, cert_file: str) -> None:
         if "MISMATCH" in (getattr(error, "reason", None) or ""):
             raise ScenarioError(
                 f"{key_file}: is not the key of the certificate in {cert_file}",
-                hint="where that file has several, the client's own stands first",
+                hint="where that file has several, the client certificate must come first",
             ) from None
         if is_encrypted and passphrase is None:
             raise ScenarioError(

@@ -24,21 +24,21 @@ ACTIONS: Final[dict[FaultAction, str]] = {
     "lifted": "it no longer does",
     "dropped": "the message was thrown away",
     "held": "the message is kept back; `delayed`, `reordered` or `discarded` follows",
-    "delayed": "the message that was held went on, later",
-    "duplicated": "the message went on twice",
-    "reordered": "the message that was held went on, behind others that came after it",
+    "delayed": "the held message was forwarded after a delay",
+    "duplicated": "the message was forwarded twice",
+    "reordered": "the held message was forwarded after later ones",
     "corrupted": "a bit was flipped in the message, or in a byte of the stream",
-    "truncated": "the message went on without its end",
-    "closed": "a close frame was put in behind the message",
+    "truncated": "the message was truncated",
+    "closed": "a close frame was inserted after the message",
     "swallowed": "the ping was thrown away",
-    "discarded": "the message could go nowhere any more: its direction had ended",
-    "passed": "the message was to be struck, and went on as it was; `note` says why",
+    "discarded": "the message could not be forwarded: its direction had ended",
+    "passed": "the message was selected, but forwarded unchanged; `note` says why",
     "reset": "the connection was reset on both sides",
     "half_closed": "the direction was ended",
     "limited": "the connection was closed at its limit of bytes",
     "close_delayed": "the end of the direction was passed on, later",
-    "refused": "no connection to the service: the client was answered 502 or 503; no fault of the list",
-    "upstream_lost": "the service reset the connection; no fault of the list",
+    "refused": "no connection to the service: the client was answered 502 or 503; not an injected fault",
+    "upstream_lost": "the service reset the connection; not an injected fault",
 }
 """What each action means."""
 
@@ -86,4 +86,4 @@ def read_entries(text: bytes) -> Iterator[FaultEntry]:
         try:
             yield _DECODER.decode(line)
         except msgspec.MsgspecError as error:
-            raise ValueError(f"line {number} of the fault log is no entry: {error}") from None
+            raise ValueError(f"line {number} of the fault log is not a valid entry: {error}") from None

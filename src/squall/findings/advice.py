@@ -46,11 +46,11 @@ class AdviceContext:
     faults: Reconciliation | None = None
     """What the faults of the run explain; None if there were none, or it is not known."""
     cpu_bound: float | None = None
-    """The threshold of the alert on the target's processor; None if that is switched off."""
+    """The threshold of the alert on the target's CPU; None if that is switched off."""
     cpu_while: Mapping[Alert, float] = field(default_factory=dict)
-    """The highest processor usage of the target that was measured during each alert."""
+    """The highest CPU usage of the target that was measured during each alert."""
 
-    def are_faults(self, outcome: str) -> bool:
+    def is_explained_by_faults(self, outcome: str) -> bool:
         """Whether faults explain all messages with an outcome, or ("dropped") ended as many connections as were dropped."""
         if self.faults is None:
             return False
@@ -70,18 +70,18 @@ class AdviceContext:
         return self.validity is None or self.validity.valid
 
 
-def recommendations(findings: AdviceContext) -> tuple[Recommendation, ...]:
+def recommendations(context: AdviceContext) -> tuple[Recommendation, ...]:
     """All recommendations, in the order of the rules; there may be none."""
-    return tuple(advice for rule in _RULES for advice in rule(findings))
+    return tuple(advice for rule in _RULES for advice in rule(context))
 
 
-def _squall_lagged(findings: AdviceContext) -> Iterator[Recommendation]:
-    if findings.validity is None or findings.validity.valid:
+def _squall_lagged(context: AdviceContext) -> Iterator[Recommendation]:
+    if context.validity is None or context.validity.valid:
         return
-    remedies = findings.validity.remedies
+    remedies = context.validity.remedies
     for reason, remedy in remedies.items():
         yield Recommendation(about="squall", advice=_sentence(remedy), evidence=(reason,))
-    if late := tuple(reason for reason in findings.validity.reasons if reason not in remedies):
+    if late := tuple(reason for reason in context.validity.reasons if reason not in remedies):
         yield Recommendation(
             about="squall",
             advice="Give squall more resources (cores of its own, more workers, another machine), and repeat the"
@@ -90,10 +90,10 @@ def _squall_lagged(findings: AdviceContext) -> Iterator[Recommendation]:
         )
 
 
-def _cpu_and_latency(findings: AdviceContext) -> Iterator[Recommendation]:
-    """Slow while the processor was busy, or while it was not; neither if nothing was measured meanwhile."""
-    full = findings.raised("cpu_usage")
-    slow = findings.raised("connection_latency") if findings.is_latency_from_target else []
+def _cpu_and_latency(context: AdviceContext) -> Iterator[Recommendation]:
+    """Slow while the CPU was busy, or while it was not; neither if nothing was measured meanwhile."""
+    full = context.raised("cpu_usage")
+    slow = context.raised("connection_latency") if context.is_latency_from_target else []
     together = [(one, other) for one in slow for other in full if _overlap(one, other)]
     if together:
         yield Recommendation(
@@ -110,8 +110,8 @@ def _cpu_and_latency(findings: AdviceContext) -> Iterator[Recommendation]:
             advice="Plan for more CPU before the load grows: its use was above the bound.",
             evidence=tuple(map(_alert, full)),
         )
-    bound = findings.cpu_bound
-    idle = {one: findings.cpu_while[one] for one in slow if one in findings.cpu_while}
+    bound = context.cpu_bound
+    idle = {one: context.cpu_while[one] for one in slow if one in context.cpu_while}
     if bound is not None and idle and not together and max(idle.values()) <= bound:
         yield Recommendation(
             about="target",
@@ -124,8 +124,8 @@ def _cpu_and_latency(findings: AdviceContext) -> Iterator[Recommendation]:
         )
 
 
-def _memory(findings: AdviceContext) -> Iterator[Recommendation]:
-    full = findings.raised("memory_usage")
+def _memory(context: AdviceContext) -> Iterator[Recommendation]:
+    full = context.raised("memory_usage")
     if full:
         yield Recommendation(
             about="target",
@@ -135,49 +135,49 @@ def _memory(findings: AdviceContext) -> Iterator[Recommendation]:
         )
 
 
-def _failed_bounds(findings: AdviceContext) -> Iterator[Recommendation]:
-    """What is to be done about each known cause; else one advice for each kind of failure that has one."""
-    caused = [each for each in findings.judgements if each.truth == "failed" and each.advice]
+def _failed_bounds(context: AdviceContext) -> Iterator[Recommendation]:
+    """Advice for each known cause; otherwise the general advice for each kind of failed check."""
+    caused = [each for each in context.judgements if each.truth == "failed" and each.advice]
     for advice in dict.fromkeys(each.advice for each in caused):
         evidence = tuple(_judgement(each) for each in caused if each.advice == advice)
         yield Recommendation(about="target", advice=_sentence(advice), evidence=evidence)
     explained = {each.name for each in caused}
     for names, advice in _ADVICE_ON_FAILED.items():
-        failed = [each for each in findings.judgements if each.name in names and each.truth == "failed"]
+        failed = [each for each in context.judgements if each.name in names and each.truth == "failed"]
         raised = [
-            alert for alert in findings.raised("connection_drop_rate") if "connection drop rate" in names
+            alert for alert in context.raised("connection_drop_rate") if "connection drop rate" in names
         ]
         if explained.intersection(names):
             continue
-        if (failed or raised) and not findings.are_faults(_FAULTS_MAKE.get(names, "")):
+        if (failed or raised) and not context.is_explained_by_faults(_OUTCOME_BY_CHECKS.get(names, "")):
             yield Recommendation(
                 about="target", advice=advice, evidence=(*map(_judgement, failed), *map(_alert, raised))
             )
 
 
-def _left_behind(findings: AdviceContext) -> Iterator[Recommendation]:
+def _left_behind(context: AdviceContext) -> Iterator[Recommendation]:
     """By the side that left something open: the target, or squall."""
-    failed = [each for each in findings.judgements if each.name == NOTHING_LEFT and each.truth == "failed"]
+    failed = [each for each in context.judgements if each.name == NOTHING_LEFT and each.truth == "failed"]
     evidence = tuple(map(_judgement, failed))
-    if failed and findings.left.at_target:
+    if failed and context.left.at_target:
         yield Recommendation(
             about="target",
             advice="See why the target keeps connections that its clients have closed.",
             evidence=evidence,
         )
-    if failed and findings.left.at_squall:
+    if failed and context.left.at_squall:
         yield Recommendation(
             about="squall",
             advice="Report it: squall itself left connections, descriptors or tasks behind, which is a bug of squall"
-            " or of what was plugged into it.",
+            " or of an extension.",
             evidence=evidence,
         )
 
 
 _ADVICE_ON_FAILED: Final[dict[tuple[str, ...], str]] = {
     ("connect success", "connections established", "connections reached", "no session kept out"): (
-        "See why connects fail (the errors name the step and the way), and whether the target's backlog, its limit of"
-        " open files or a proxy before it ends below the planned level."
+        "See why connects fail (the errors name the step and the cause). Check the target's listen backlog, its"
+        " limit of open files, and the connection limit of any proxy in front of it."
     ),
     ("connection drop rate", "connection stability", "no drop"): (
         "Find out why connections are dropped: the errors and close codes say how, the node and"
@@ -187,15 +187,15 @@ _ADVICE_ON_FAILED: Final[dict[tuple[str, ...], str]] = {
         "Trace a lost message through the target: its connection stayed open, so it was received and not passed on."
     ),
     ("none reordered", "none duplicated"): (
-        "Look for several ways that a message can take through the target, or a repetition without a memory of what"
-        " was delivered: the order or the number of copies changed on one connection."
+        "Look for parallel paths through the target, or retries without de-duplication: messages were reordered"
+        " or duplicated on one connection."
     ),
     ("promise: at-most-once", "promise: at-least-once", "promise: exactly-once"): (
-        "Look for retries that do not check what was delivered, where there are duplicates, and for an"
-        " acknowledgement that goes out before its message is safe, where acknowledged ones are lost."
+        "For duplicates, look for retries without de-duplication. For lost messages, look for acknowledgements"
+        " that are sent before the message is stored."
     ),
     ("no body corrupted", "no header corrupted"): (
-        "Look for what rewrites payloads between receipt and sending: checksums did not fit."
+        "Look for what rewrites payloads between receipt and sending: checksums did not match."
     ),
     ("not sent by the target's doing",): (
         "Let the target read as fast as its clients send: unsent bytes piled up until messages were given up, or its"
@@ -208,7 +208,7 @@ _ADVICE_ON_FAILED: Final[dict[tuple[str, ...], str]] = {
 }
 """By bound: what to do if it failed."""
 
-_FAULTS_MAKE: Final = {
+_OUTCOME_BY_CHECKS: Final = {
     ("connection drop rate", "connection stability", "no drop"): "dropped",
     ("delivery", "none lost"): "lost",
     ("no body corrupted", "no header corrupted"): "corrupted",
@@ -268,7 +268,7 @@ def advice_context(record: RunRecord, alerts: Sequence[Alert]) -> AdviceContext:
 def highest_cpu(
     alerts: Iterable[Alert], samples: Iterable[ResourceSample], *, interval_s: float
 ) -> dict[Alert, float]:
-    """The highest measured processor usage of the target during each alert.
+    """The highest measured CPU usage of the target during each alert.
 
     An alert is raised at the end of its first interval, so it was active from `interval_s` before. One without a
     measurement is left out.

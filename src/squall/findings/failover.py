@@ -47,7 +47,7 @@ BEFORE_S: Final = 10
 BEFORE_MIN_S: Final = 3
 SLACK_MS: Final = 5.0
 WATCHED_MAX_S: Final = 3600
-"""The longest time after a fault that is looked at."""
+"""The longest time after a fault that is analysed."""
 
 _NS: Final = 1_000_000_000
 _EVENTS: Final = (FAULT_ORDERED, FAULT, HEALTH_CHECK_FAILED, NODE_REMOVED, HEALING_ORDERED, FAULT_HEALED)
@@ -215,8 +215,8 @@ def _silent_since_s(ended: Iterable[EndedConnection]) -> Iterator[float]:
         last = connection.waiting[-1][0]
         tail = [
             sent_ns
-            for place, (number, sent_ns) in enumerate(reversed(connection.waiting))
-            if number == last - place and sent_ns >= 0
+            for index, (number, sent_ns) in enumerate(reversed(connection.waiting))
+            if number == last - index and sent_ns >= 0
         ]
         if tail:
             yield tail[-1] / _NS

@@ -35,7 +35,7 @@ _PR_SET_PDEATHSIG = 1
 def main(arguments: list[str] | None = None) -> None:
     """Serve the coordinator on the inherited descriptor `--fd`, then exit without freeing memory."""
     parser = argparse.ArgumentParser(
-        prog="squall.fleet.process", description="a worker of squall; not for people"
+        prog="squall.fleet.process", description="a squall worker; for internal use"
     )
     parser.add_argument("--fd", type=int, required=True, help="the connected socket to the coordinator")
     parser.add_argument("--parent", type=int, required=True, help="the process that must be alive")

@@ -128,7 +128,7 @@ def _errors(totals: Totals, selection: Selection) -> int:
     )
 
 
-def _misfits(totals: Totals, selection: Selection) -> int:
+def _unmatched(totals: Totals, selection: Selection) -> int:
     mismatches = totals.connections(selection).misfits
     return mismatches.total() if selection.kind is None else mismatches[selection.kind]
 
@@ -179,7 +179,7 @@ METRICS: Final[tuple[Metric, ...]] = (
     _arrived_share("ws_out_of_order_rate", "reordered / messages that arrived", lambda each: each.reordered),
     _arrived_share(
         "ws_duplicate_rate",
-        "further good copies / messages that arrived",
+        "duplicates / messages that arrived",
         lambda each: each.duplicated,
         tracked="",
     ),
@@ -187,7 +187,7 @@ METRICS: Final[tuple[Metric, ...]] = (
         name="ws_ordering_latency",
         kind="mean",
         unit="ms",
-        about="how long a receiver that wants them in order would have held a message back, for those before it",
+        about="how long an in-order receiver would have buffered a message",
         read=_ordering_latency,
         windowed=True,
         events=True,
@@ -197,11 +197,14 @@ METRICS: Final[tuple[Metric, ...]] = (
     _gaps(
         "ws_msgs_in_gaps",
         "messages",
-        "numbers that never came, with a later one behind them",
+        "sequence numbers that never arrived, although a later one did",
         "messages_in_gaps",
     ),
     _gaps(
-        "ws_sequence_gaps", "gaps", "runs of numbers that never came, with a later one behind them", "gaps"
+        "ws_sequence_gaps",
+        "gaps",
+        "runs of sequence numbers that never arrived, although a later one did",
+        "gaps",
     ),
     Metric(
         name="ws_timestamp_success",
@@ -284,14 +287,14 @@ METRICS: Final[tuple[Metric, ...]] = (
         name="ws_misfits",
         kind="counter",
         unit="messages",
-        about="messages that were not what was waited for, by why: wrong replies, replies to nothing, no JSON",
+        about="unmatched messages by reason: wrong replies, replies without a request, invalid JSON",
         tags=(*IN_CONNECTIONS, "kind"),
-        read=_misfits,
+        read=_unmatched,
     ),
-    _followed("ws_pushes_missing", "missing", "messages", "numbers skipped that have not come since"),
+    _followed("ws_pushes_missing", "missing", "messages", "skipped sequence numbers that are still missing"),
     _followed("ws_push_gaps", "gaps", "gaps", "runs of missing numbers"),
-    _followed("ws_pushes_duplicated", "duplicated", "messages", "numbers that had come before"),
-    _followed("ws_pushes_reordered", "reordered", "messages", "numbers that came behind a later one"),
+    _followed("ws_pushes_duplicated", "duplicated", "messages", "duplicate sequence numbers"),
+    _followed("ws_pushes_reordered", "reordered", "messages", "sequence numbers that arrived out of order"),
     connection_share(
         "ws_connect_failed", "failed connects / connects tried", lambda each: (each.failed, each.attempted)
     ),
@@ -330,31 +333,33 @@ METRICS: Final[tuple[Metric, ...]] = (
         name="ws_errors",
         kind="counter",
         unit="errors",
-        about="what went wrong on connections, by step, kind and whose doing it was",
+        about="connection errors, by step, kind and the side that caused them",
         tags=(*IN_CONNECTIONS, "step", "kind", "blame"),
         read=_errors,
     ),
     *USER_METRICS,
-    resource("target_cpu_share", "share", "of the cores that the target may use, those in use"),
+    resource("target_cpu_share", "share", "CPU usage of the target, as a share of its available cores"),
     resource("target_cpu_cores", "cores", "cores that the target uses"),
     resource("target_cpu_process_max_cores", "cores", "cores that the target's busiest process uses"),
     resource(
         "target_cpu_thread_max_cores", "cores", "that of its busiest thread: near 1 it is the bottleneck"
     ),
-    resource("target_cpu_throttled_share", "share", "of its quota's periods, those in which it was used up"),
+    resource(
+        "target_cpu_throttled_share",
+        "share",
+        "share of the CPU quota periods in which the target was throttled",
+    ),
     resource("target_memory_share", "share", "resident memory / the cgroup's limit, else the host's memory"),
     resource("target_memory_bytes", "bytes", "resident memory"),
     resource("target_descriptors", "descriptors", "files and sockets that are open"),
     resource("target_threads", "threads", "threads of all its processes"),
     resource("target_accept_queue", "connections", "connections that wait to be accepted"),
-    resource_count(
-        "target_accept_overflows", "connections", "connections turned away by a full accept queue"
-    ),
+    resource_count("target_accept_overflows", "connections", "connections rejected by a full accept queue"),
     Metric(
         name="target_figure",
         kind="gauge",
         unit="the figure's own",
-        about="a figure under a name of your own, from a Prometheus endpoint or a command",
+        about="a custom metric, from a Prometheus endpoint or a command",
         tags=("phase", "source", "figure"),
         read=lambda totals, selection: totals.resources.highest(
             selection.figure or "", role="target", source=selection.source, phases=totals.phase_ids(selection)
@@ -362,13 +367,13 @@ METRICS: Final[tuple[Metric, ...]] = (
         over="sustained",
         needs="figure",
     ),
-    resource("generator_cpu_share", "share", "of the cores that squall may use, those in use"),
+    resource("generator_cpu_share", "share", "CPU usage of squall, as a share of its available cores"),
     resource("generator_cpu_process_max_cores", "cores", "cores that squall's busiest process uses"),
     resource("generator_memory_share", "share", "squall's resident memory / its limit"),
-    resource("host_cpu_share", "share", "of this machine's cores, those in use by anybody"),
-    resource("host_memory_share", "share", "of this machine's memory, that which is not available"),
+    resource("host_cpu_share", "share", "CPU usage of this machine, over all processes"),
+    resource("host_memory_share", "share", "memory usage of this machine"),
     resource_count(
-        "host_accept_overflows", "connections", "connections turned away by any full accept queue here"
+        "host_accept_overflows", "connections", "connections rejected by any full accept queue here"
     ),
 )
 

@@ -64,8 +64,8 @@ class Delivery(msgspec.Struct, frozen=True, kw_only=True):
     confirmed: Annotated[
         int | None,
         Meta(
-            description="messages confirmed to their sender, by the reply or an acknowledgement; null where nobody"
-            " confirms any, as in rooms, or confirmations are not tracked"
+            description="messages confirmed to their sender, by the reply or an acknowledgement; null if none"
+            " are confirmed by design, as in rooms, or confirmations are not tracked"
         ),
     ] = None
     wrong_replies: Annotated[
@@ -173,7 +173,7 @@ class WorstStream(msgspec.Struct, frozen=True, kw_only=True):
     last_sent_s: Annotated[float | None, Meta(description="when the last of them was sent")] = None
     why: Annotated[Ending, Meta(description="how its last connection ended")] = ""
     member: Annotated[
-        int | None, Meta(description="in a room: the session to which this was owed; null elsewhere")
+        int | None, Meta(description="in a room: the session that was expected to receive it; null elsewhere")
     ] = None
 
 
@@ -191,7 +191,7 @@ class SentBadly(msgspec.Struct, frozen=True, kw_only=True):
 
     width_s: Annotated[int, Meta(description="how many seconds one entry stands for")] = 1
     seconds: list[SentBadlySecond] = []
-    untimed: Annotated[int, Meta(description="of which it was not known any more when they were sent")] = 0
+    untimed: Annotated[int, Meta(description="messages whose send time was no longer known")] = 0
 
 
 class Latency(msgspec.Struct, frozen=True, kw_only=True):
@@ -386,7 +386,7 @@ class ResourceFigure(msgspec.Struct, frozen=True, kw_only=True):
 
     average: float | None = None
     peak: float | None = None
-    looks: Annotated[int, Meta(description="how many looks measured it")] = 0
+    looks: Annotated[int, Meta(description="number of samples")] = 0
 
 
 class SourceSummary(msgspec.Struct, frozen=True, kw_only=True):
@@ -394,7 +394,7 @@ class SourceSummary(msgspec.Struct, frozen=True, kw_only=True):
 
     role: Role
     looks: int
-    problems: Annotated[int, Meta(description="looks that could not measure all")] = 0
+    problems: Annotated[int, Meta(description="samples that failed or were incomplete")] = 0
     last_problem: str | None = None
     run: Annotated[dict[str, ResourceFigure], Meta(description="the whole run, by figure")] = {}
     sustained: Annotated[dict[str, ResourceFigure], Meta(description="the sustained phases, by figure")] = {}
@@ -420,9 +420,9 @@ class Faults(msgspec.Struct, frozen=True, kw_only=True):
         float | None,
         Meta(description="share of the sessions that fell silent of which nothing was missing afterwards"),
     ] = None
-    struck: Annotated[dict[str, int], Meta(description="sessions struck, by the fault's name")] = {}
+    struck: Annotated[dict[str, int], Meta(description="sessions affected, by the fault's name")] = {}
     missed: Annotated[
-        dict[str, int], Meta(description="sessions that were not connected when they were to be struck")
+        dict[str, int], Meta(description="sessions that were not connected when the fault was due")
     ] = {}
     not_sent: Annotated[
         int | None, Meta(description="messages that a fault of squall's own sessions kept from being sent")
@@ -487,7 +487,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     invalid_utf8: Annotated[
         int | None,
         Meta(
-            description="text messages that were no UTF-8: judged as damage, the connection kept where RFC 6455"
+            description="text messages with invalid UTF-8: counted as corrupted, the connection kept where RFC 6455"
             " would close it with 1007"
         ),
     ]
@@ -528,15 +528,14 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         Meta(description="by source; the target is in it only where it was watched"),
     ] = {}
     push: Push = Push()
-    misfits: Annotated[
-        dict[str, int], Meta(description="messages that were not what was waited for, by why, with how many")
-    ] = {}
+    misfits: Annotated[dict[str, int], Meta(description="counts of unmatched messages, by reason")] = {}
     ordering: Ordering = Ordering()
     ordering_by_type: dict[str, Ordering] = {}
     acknowledgements: Acknowledgements = Acknowledgements()
     faults: Faults = Faults()
     worst_streams: Annotated[
-        list[WorstStream], Meta(description="the 100 with the most missing, then copies and swaps")
+        list[WorstStream],
+        Meta(description="the 100 with the most missing, then duplicated and reordered messages"),
     ] = []
     sent_badly: SentBadly = SentBadly()
     growth: Annotated[

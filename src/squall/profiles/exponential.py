@@ -49,9 +49,7 @@ class Exponential(Shape):
         checked_level("target", self.target)
         checked_duration_s("duration", self.duration_s)
         if self.start == 0:
-            raise ValueError(
-                "an exponential ramp cannot start at 0 connections: doubling nothing stays nothing"
-            )
+            raise ValueError("an exponential ramp cannot start at 0 connections: start at 1 or more")
 
     @classmethod
     def of(

@@ -75,5 +75,5 @@ class RequestHandler:
             raise UserCodeError(
                 f"exchange.check {self._check_name}: {type(error).__name__} at line {frames[-1].lineno}"
                 f" for the reply to message {sequence} of session {self._info.session}{row}",
-                hint="its own words are not shown: they may quote what a data file or the service says",
+                hint="its message is hidden: it may quote a data file or a reply",
             ) from None

@@ -129,7 +129,7 @@ def legend(behind: ChartAnnotations) -> str:
     if not sentences:
         return ""
     return (
-        f"In all charts over time: {'; '.join(sentences)}. Point at one to read what it was; each stands under"
+        f"In all charts over time: {'; '.join(sentences)}. Point at one to read what it was; each is listed under"
         " “What stands out” or “Alerts and events”."
     )
 

@@ -99,9 +99,9 @@ class RunContext:
 
 def run_report(context: RunContext, pictures: Mapping[str, Chart] = MappingProxyType({})) -> Report:
     """The report of a run, with these pictures by their file name."""
-    glance = Sentences([headline(context.summary)], brief=False)
+    overview = Sentences([headline(context.summary)], brief=False)
     sections = [
-        Section(title="At a glance", blocks=[glance, *(Picture(*each) for each in pictures.items())]),
+        Section(title="At a glance", blocks=[overview, *(Picture(*each) for each in pictures.items())]),
         *(Section(title=title, blocks=list(write(context))) for title, _, write in SECTIONS.values()),
     ]
     return replace(heading(context), sections=sections)
@@ -124,7 +124,7 @@ def _cut_short(context: RunContext) -> Iterator[str]:
         lasted = duration(context.summary.duration_s) if context.summary.duration_s else "no second"
         yield (
             f"this run was killed or is still going on, or its record was cut short: {lasted} of it"
-            f" {'are' if context.summary.duration_s else 'was'} recorded, and all below covers that alone"
+            f" {'are' if context.summary.duration_s else 'was'} recorded, and the report covers only that"
         )
 
 
@@ -156,7 +156,7 @@ def _connections(context: RunContext) -> Iterator[Block]:
         (
             "+ dropped",
             count(held.dropped),
-            f"closed by others than squall; {percent(held.drop_rate)} of clients",
+            f"not closed by squall; {percent(held.drop_rate)} of clients",
         ),
         ("+ open", count(held.open), "at the end"),
         ("peak", count(held.peak), "held at once"),
@@ -226,7 +226,7 @@ def _generator(context: RunContext) -> Iterator[Block]:
         (
             "silence",
             milliseconds(workers.silence_max_ms) + at,
-            "longest in which nothing arrived at a worker",
+            "longest time in which a worker received nothing",
         ),
     ]
     yield Facts("The load generator", rows)
@@ -255,10 +255,10 @@ def _events(context: RunContext) -> Iterator[Block]:
     if context.history is None or not context.history.events:
         yield Sentences(["No events."], brief=False)
         return
-    told = [each for each in context.history.events if not is_told(each, context.summary)]
-    events = sorted(told, key=lambda each: each.at_ns)
-    alike = [list(group) for _, group in groupby(events, key=lambda each: (each.kind, each.text))]
-    urgent = sorted(alike, key=lambda each: EVENT_URGENCY.get(each[0].kind, 2))[:_EVENTS_MAX]
+    listed = [each for each in context.history.events if not is_told(each, context.summary)]
+    events = sorted(listed, key=lambda each: each.at_ns)
+    repeats = [list(group) for _, group in groupby(events, key=lambda each: (each.kind, each.text))]
+    urgent = sorted(repeats, key=lambda each: EVENT_URGENCY.get(each[0].kind, 2))[:_EVENTS_MAX]
     shown = sorted(urgent, key=lambda each: each[0].at_ns)
     yield table_of(
         "Alerts and events", _EVENT, shown, lambda each: _ALERTS.get(each[0].kind, ""), brief=False
@@ -266,7 +266,7 @@ def _events(context: RunContext) -> Iterator[Block]:
     if (
         more := context.history.events_by_kind.total()
         - len(context.history.events)
-        + len(told)
+        + len(listed)
         - sum(map(len, shown))
     ):
         yield Sentences([f"{more:,} more are in the record."], brief=False)
@@ -297,16 +297,18 @@ def run_method(header: RunHeader, first: Sequence[tuple[str, str]]) -> Iterator[
     rows = [*first, ("squall", header.squall_version), ("seed", str(header.seed)), ("hot path", hot_path)]
     yield Facts("The run", [row for row in rows if row[1]])
     limits = [
-        (_plain(name), _words(value)) for name, value in header.environment.items() if name != "hot_path"
+        (_plain(name), _format_value(value))
+        for name, value in header.environment.items()
+        if name != "hot_path"
     ]
     yield Facts("Versions, machine and limits", limits, brief=False)
 
 
-def _words(value: object) -> str:
+def _format_value(value: object) -> str:
     if isinstance(value, dict):
-        return ", ".join(f"{name} {_words(each)}" for name, each in value.items())
+        return ", ".join(f"{name} {_format_value(each)}" for name, each in value.items())
     if isinstance(value, list | tuple):
-        return ", ".join(map(_words, value))
+        return ", ".join(map(_format_value, value))
     if isinstance(value, bool):
         return "yes" if value else "no"
     return NOT_MEASURED if value is None else f"{value:,}" if isinstance(value, int) else str(value)
@@ -320,8 +322,8 @@ _ERROR: Final[Sequence[Column[TroubleCount]]] = (
     Column("count", lambda each: count(each.count)),
     Column("error", failure),
 )
-_PLACE: Final[Sequence[Column[PlaceSummary]]] = (
-    Column("place", lambda each: f"{each.node} at {each.entry_point}" if each.node else each.entry_point),
+_ENDPOINT: Final[Sequence[Column[PlaceSummary]]] = (
+    Column("endpoint", lambda each: f"{each.node} at {each.entry_point}" if each.node else each.entry_point),
     Column("established", lambda each: count(each.established)),
     Column("failed", lambda each: count(each.failed)),
     Column("dropped", lambda each: count(each.dropped)),
@@ -343,8 +345,8 @@ _PHASE: Final[Sequence[Column[PhaseSummary]]] = (
     Column("when", lambda each: when(each.start_s, each.end_s)),
     Column("plan", lambda each: each.words),
     Column("held", lambda each: count(None if each.held_mean is None else round(each.held_mean))),
-    Column("least", lambda each: count(each.held_min)),
-    Column("most", lambda each: count(each.held_max)),
+    Column("min", lambda each: count(each.held_min)),
+    Column("max", lambda each: count(each.held_max)),
     Column("sent", lambda each: count(each.delivery.sent)),
     Column("delivered", lambda each: count(each.delivery.delivered)),
     Column("peak latency", lambda each: milliseconds(each.peak_latency_ms)),
@@ -353,21 +355,21 @@ _PHASE: Final[Sequence[Column[PhaseSummary]]] = (
 _ALERTS: Final = {"alert": "failed", "alert_cleared": "passed"}
 
 
-def _event_kind(alike: Sequence[Event]) -> str:
+def _event_kind(repeats: Sequence[Event]) -> str:
     """With the symbol of its mark in the charts."""
-    kind = mark_kind(alike[0].kind)
-    return f"{SIGNS[kind]} {_plain(alike[0].kind)}" if kind else _plain(alike[0].kind)
+    kind = mark_kind(repeats[0].kind)
+    return f"{SIGNS[kind]} {_plain(repeats[0].kind)}" if kind else _plain(repeats[0].kind)
 
 
-def _event_text(alike: Sequence[Event]) -> str:
+def _event_text(repeats: Sequence[Event]) -> str:
     """With how often it was noted, and the affected connections by the numbers of their streams."""
-    streams = list(dict.fromkeys(each.stream for each in alike if each.stream >= 0))
-    beside = [f"{len(alike):,} times"] if len(alike) > 1 else []
+    streams = list(dict.fromkeys(each.stream for each in repeats if each.stream >= 0))
+    details = [f"{len(repeats):,} times"] if len(repeats) > 1 else []
     if streams:
         more = len(streams) - _STREAMS_NAMED
         numbers = ", ".join(map(str, streams[:_STREAMS_NAMED])) + (f" and {more:,} more" if more > 0 else "")
-        beside.append(f"stream{'s' if len(streams) > 1 else ''} {numbers}")
-    return (alike[0].text or _plain(alike[0].name)) + (f" ({', '.join(beside)})" if beside else "")
+        details.append(f"stream{'s' if len(streams) > 1 else ''} {numbers}")
+    return (repeats[0].text or _plain(repeats[0].name)) + (f" ({', '.join(details)})" if details else "")
 
 
 def _event_figure(event: Event, value: float | None) -> str:
@@ -380,15 +382,15 @@ def _event_figure(event: Event, value: float | None) -> str:
 
 
 _EVENT: Final[Sequence[Column[Sequence[Event]]]] = (
-    Column("when", lambda alike: when(alike[0].at_ns / 1e9, alike[-1].at_ns / 1e9)),
+    Column("when", lambda repeats: when(repeats[0].at_ns / 1e9, repeats[-1].at_ns / 1e9)),
     Column("kind", _event_kind),
     Column("what", _event_text),
-    Column("figure", lambda alike: _event_figure(alike[0], alike[0].figure)),
-    Column("bound", lambda alike: _event_figure(alike[0], alike[0].bound)),
+    Column("figure", lambda repeats: _event_figure(repeats[0], repeats[0].figure)),
+    Column("bound", lambda repeats: _event_figure(repeats[0], repeats[0].bound)),
 )
 
 
-def _of_several(caption: str, columns: Sequence[Column[T]], items: Sequence[T]) -> Iterator[Block]:
+def _table_if_several(caption: str, columns: Sequence[Column[T]], items: Sequence[T]) -> Iterator[Block]:
     if len(items) > 1:
         yield table_of(caption, columns, items, brief=False)
 
@@ -415,12 +417,12 @@ SECTIONS: Final[dict[str, tuple[str, str, Callable[[RunContext], Iterable[Block]
     "places": (
         "Entry points and nodes",
         "",
-        lambda it: _of_several("By entry point and node", _PLACE, it.summary.places),
+        lambda it: _table_if_several("By entry point and node", _ENDPOINT, it.summary.places),
     ),
     "populations": (
         "Populations",
         "",
-        lambda it: _of_several("By population", _POPULATION, list(it.summary.populations.items())),
+        lambda it: _table_if_several("By population", _POPULATION, list(it.summary.populations.items())),
     ),
     "resources": ("Resources", "Resources", lambda it: machines(it.summary)),
     "generator": ("The load generator", "Generator", _generator),

@@ -72,10 +72,10 @@ def _missing(summary: Summary, faults: Sequence[Span]) -> Iterator[str]:
         if total:
             streams = [each for each in summary.worst_streams if getattr(each, name)]
             seconds = [each for each in summary.sent_badly.seconds if getattr(each, name)]
-            fate = "lost" if name == "lost" else "with an unknown end"
+            outcome = "lost" if name == "lost" else "with an unknown outcome"
             timed = sum(getattr(each, name) for each in seconds)
             at = _when(seconds, summary.sent_badly.width_s, faults, timed, total)
-            yield f"{count(total)} of {count(sent)} {fate}{_where(name, total, streams)}{at}."
+            yield f"{count(total)} of {count(sent)} {outcome}{_where(name, total, streams)}{at}."
 
 
 def _where(name: str, total: int, streams: Sequence[WorstStream]) -> str:
@@ -159,12 +159,11 @@ def fault_lines(summary: Summary) -> list[str]:
 def not_sent_by(summary: Summary) -> str:
     """Why messages were not sent, if squall was not the cause."""
     reconciliation = summary.faults.reconciliation
-    doer = (
-        "a fault's or the target's"
+    return (
+        "a fault or the target"
         if reconciliation is not None and _are_faults(reconciliation)
-        else "the target's"
+        else "the target"
     )
-    return f"{doer} doing"
 
 
 def _are_faults(reconciliation: Reconciliation) -> bool:
@@ -177,7 +176,7 @@ def _dropped(reconciliation: Reconciliation) -> Iterator[str]:
     if _are_faults(reconciliation):
         yield (
             f"connections dropped {count(reconciliation.dropped)}: faults ended as many connections,"
-            " so that none need be the target's doing"
+            " which can explain all drops"
         )
     elif reconciliation.dropped and reconciliation.ended:
         ended = counted(reconciliation.ended, "connection")
@@ -191,18 +190,18 @@ def _errors(reconciliation: Reconciliation) -> Iterator[str]:
     if not total:
         return
     doubt = f"up to {count(most - least)}{' more' * bool(least)} may be, the log does not settle it"
-    known = f"{'all' if least == total else count(least)} squall's own faults' doing, by count"
+    known = f"{'all' if least == total else count(least)} caused by injected faults, by count"
     parts = [*([known] if least else []), *([doubt] if most > least else [])]
     yield f"errors that count as the target's {count(total)}: {'; '.join(parts)}"
 
 
 def _account(fault: FaultAccount, missed: int) -> str:
-    deeds = ", ".join(
+    actions = ", ".join(
         f"{what} {count(times)}" for what, times in fault.deeds.items() if what not in ("on", "off")
     )
     without = f" ({counted(missed, 'was', 'were')} not connected)" if missed else ""
     kind = "" if fault.kind == fault.name else f" ({fault.kind})"
-    return f"{fault.name}{kind}: {deeds or 'did nothing'}{without}"
+    return f"{fault.name}{kind}: {actions or 'did nothing'}{without}"
 
 
 def _explained(reconciliation: Reconciliation) -> str:

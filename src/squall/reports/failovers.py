@@ -39,10 +39,10 @@ def failover_charts(summary: Summary, history: History, behind: ChartAnnotations
     if not summary.faults.failovers:
         return []
     held, *connections = run_charts.connections(history, behind)
-    by_place = [
+    by_endpoint = [
         replace(each, lines=[line for line in each.lines if np.nan_to_num(as_array(line.y)).any()])
         for each in run_charts.places(history, behind)
-        if each.title == "Held by place"
+        if each.title == "Held by endpoint"
     ]
     others = (
         *connections,
@@ -50,7 +50,7 @@ def failover_charts(summary: Summary, history: History, behind: ChartAnnotations
         *run_charts.throughput(history, behind),
         *run_charts.latency(history, behind),
     )
-    return [*(by_place or [held]), *(chart for chart in others if chart.title in _CHARTS)]
+    return [*(by_endpoint or [held]), *(chart for chart in others if chart.title in _CHARTS)]
 
 
 def _figures(found: Failover) -> Iterator[tuple[str, str, str, str]]:

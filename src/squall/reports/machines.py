@@ -87,16 +87,16 @@ _FIGURE: Final[Sequence[Column[tuple[str, str, ResourceFigure]]]] = (
 
 
 _FIGURES: Final[tuple[tuple[str, str, Unit, tuple[str, ...]], ...]] = (
-    ("Processor", "Share of the cores that each may use.", "share", ("cpu_share",)),
+    ("CPU", "Share of the cores that each may use.", "share", ("cpu_share",)),
     ("Cores in use", "The busiest process and thread beside the whole.", "cores",
      ("cpu_cores", "cpu_process_max_cores", "cpu_thread_max_cores")),
-    ("Throttled by a quota", "Share of its periods.", "share", ("cpu_throttled_share",)),
+    ("Throttled by a quota", "Share of the CPU quota periods.", "share", ("cpu_throttled_share",)),
     ("Memory", "Resident.", "bytes", ("memory_bytes",)),
-    ("Memory share", "Of the limit, or of the host's.", "share", ("memory_share",)),
+    ("Memory share", "Share of the memory limit, or of the host's memory.", "share", ("memory_share",)),
     ("Descriptors", "Open files and sockets.", "count", ("descriptors",)),
     ("Threads", "", "count", ("threads",)),
     ("Network", "Received and sent.", "bytes/s", ("received_bytes_hz", "sent_bytes_hz")),
-    ("Waiting to be accepted", "And turned away by a full queue.", "count", ("accept_queue", "accept_overflows")),
+    ("Waiting to be accepted", "Also those rejected by a full accept queue.", "count", ("accept_queue", "accept_overflows")),
 )  # fmt: skip
 _UNITS: Final = {name: unit for _, _, unit, names in _FIGURES for name in names}
 _WORDS: Final = {
@@ -154,7 +154,7 @@ def _compared(
 
 def _own(source: Source, behind: ChartAnnotations) -> Iterator[Chart]:
     """The socket states of a source, and the figures that the user chose."""
-    for prefix, title in (("tcp:", "Sockets by state"), ("custom:", "Figures of its own")):
+    for prefix, title in (("tcp:", "Sockets by state"), ("custom:", "Custom metrics")):
         names = [name for name in source.timeline.names() if name.startswith(prefix)]
         chosen = sorted(names, key=lambda name: -source.timeline.total(name))[:LINES_MAX]
         lines = [_sampled(source, name, name.removeprefix(prefix).replace("_", " ")) for name in chosen]

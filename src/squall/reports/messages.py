@@ -27,11 +27,11 @@ COUNTS: Final = {
     "intended": ("", ""),
     "not_sent": ("= ", ""),
     "delivered": ("+ ", ""),
-    "wrong_replies": ("+ ", "no right one came"),
+    "wrong_replies": ("+ ", "no correct reply arrived"),
     "lost": ("+ ", ""),
     "unknown": ("+ ", "the connection or a worker died first"),
     "sent": ("", "intended − not sent"),
-    "duplicated": ("", "further good copies"),
+    "duplicated": ("", "extra intact copies"),
     "reordered": ("", ""),
     "late": ("", "after the maximum latency of their type"),
     "recovered": ("", "over a later connection"),
@@ -52,7 +52,7 @@ def messages(summary: Summary) -> Iterator[Block]:
         yield Sentences([ACCOUNT_MISSING])
         return
     if not whole.intended and summary.evidence is None:
-        yield Sentences(["No message was to be sent."])
+        yield Sentences(["No messages were planned."])
     shown = _counted(summary)
     facts = [
         (f"{sign}{_plain(field)}", count(getattr(whole, field)), words)
@@ -64,7 +64,7 @@ def messages(summary: Summary) -> Iterator[Block]:
     texts = [f"Delivered: {delivered_share(summary.delivery_success)}{evidence}."] if whole.sent else []
     if whole.not_sent:
         target, squall = count(summary.not_sent.target), count(summary.not_sent.squall)
-        texts.append(f"Not sent by {not_sent_by(summary)}: {target}, by squall's: {squall}.")
+        texts.append(f"Not sent because of {not_sent_by(summary)}: {target}, because of squall: {squall}.")
     yield Sentences(texts)
     types = summary.delivery_by_type
     if whole.intended and len(types) > 1:
@@ -106,7 +106,7 @@ def delivery(summary: Summary, faults: Sequence[Span], *, running: bool) -> Iter
 
 
 def _counted(summary: Summary) -> list[str]:
-    """The counts to show: without a message to send, and of wrong replies, only those that are not 0."""
+    """The counts to show. Zeros are hidden for wrong replies, and for all counts if the run sends nothing."""
     is_sending = summary.delivery.intended or summary.evidence is not None
     return [
         field
@@ -137,7 +137,7 @@ def _pushed(summary: Summary) -> Iterator[Block]:
             rows.append(("missing", NOT_MEASURED, "no message carried a number"))
         else:
             rows += [
-                ("missing", count(push.missing), "numbers that were skipped and have not come since"),
+                ("missing", count(push.missing), "skipped sequence numbers that are still missing"),
                 ("gaps", count(push.gaps), ""),
                 ("duplicated", count(push.duplicated), ""),
                 ("reordered", count(push.reordered), ""),
@@ -148,7 +148,7 @@ def _pushed(summary: Summary) -> Iterator[Block]:
         yield Facts("Pushed messages", rows)
     if summary.misfits:
         reasons = (f"{_plain(why)} {count(times)}" for why, times in summary.misfits.items())
-        yield Sentences([f"Messages that match no expected one, by reason: {', '.join(reasons)}."])
+        yield Sentences([f"Unmatched messages, by reason: {', '.join(reasons)}."])
 
 
 def _acknowledged(summary: Summary) -> Iterator[Block]:
@@ -169,7 +169,7 @@ def _acknowledged(summary: Summary) -> Iterator[Block]:
     ]
     times = [
         ("acknowledged", acks.ack_time, "from the attempt that is acknowledged"),
-        ("in all", acks.ack_time_total, "from the intended send"),
+        ("total", acks.ack_time_total, "from the intended send"),
         ("recovered", acks.retry_recovery, "from the first time-out, where there was one"),
     ]
     yield Facts("Acknowledgements", rows, brief=False)
@@ -187,7 +187,7 @@ _STREAM: Final[Sequence[Column[WorstStream]]] = (
     Column("population", lambda each: each.population),
     Column("lost", lambda each: _missing(each.lost, each.lost_ranges)),
     Column("unknown", lambda each: _missing(each.unknown, each.unknown_ranges)),
-    Column("copies", lambda each: count(each.duplicated)),
+    Column("duplicated", lambda each: count(each.duplicated)),
     Column("out of order", lambda each: count(each.reordered)),
     Column(
         "sent", lambda each: "" if each.first_sent_s is None else when(each.first_sent_s, each.last_sent_s)
@@ -203,6 +203,6 @@ _ORDER: Final[Sequence[Column[tuple[str, Ordering]]]] = (
     Column("messages in gaps", lambda each: count(each[1].in_gaps)),
     Column("with a cause", lambda each: count(each[1].causal_pairs)),
     Column("seen before their cause", lambda each: count(each[1].causal_violations)),
-    Column("stamps judged", lambda each: count(each[1].timestamps_judged)),
-    Column("stamps wrong", lambda each: count(each[1].timestamps_wrong)),
+    Column("time stamps checked", lambda each: count(each[1].timestamps_judged)),
+    Column("time stamps wrong", lambda each: count(each[1].timestamps_wrong)),
 )

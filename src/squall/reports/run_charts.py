@@ -35,7 +35,7 @@ def connections(history: History, behind: ChartAnnotations) -> list[Chart]:
     levels = [_line(run, "planned", "planned", faint=True, look="step"), _line(run, "held", "held", colour=1)]
     held = "At the end of each second, beside the plan."
     moves = {"established": 3, "failed": 2, "dropped": 4, "reconnected": 1, "closed": 6}
-    moved = "New connections, and those that ended: closed by squall as planned, or dropped by anyone else."
+    moved = "New connections, and those that ended: closed by squall as planned, or dropped."
     took = "From the start of the TCP connect to the accepted upgrade."
     return [
         behind.chart("Connections held", "count", levels, note=held),
@@ -160,7 +160,7 @@ def errors(history: History, behind: ChartAnnotations) -> list[Chart]:
             charts.append(behind.chart(title, "/s", lines, note=note_text))
     if _is_ever(run.mean("pushes_missing")):
         line = _line(run, "pushes_missing", "missing", colour=2)
-        note = "Numbers that later ones skipped and that have not come since, at the end of each second."
+        note = "Skipped sequence numbers that are still missing, at the end of each second."
         charts.append(behind.chart("Missing pushes", "count", [line], note=note))
     return charts
 
@@ -197,7 +197,7 @@ def _with_those_between(seconds: Collection[int], width_s: int, end_s: float) ->
 
 def generator(history: History, behind: ChartAnnotations) -> list[Chart]:
     """The load generator, as measured by its workers."""
-    late = "How much later than due messages were sent: squall's doing, or the target's backpressure."
+    late = "How late messages were sent, because of squall's own lag or the target's backpressure."
     charts = [*_times(history.run, behind, "Send lag", "lag", late)]
     levels: tuple[tuple[str, str, Unit, str], ...] = (
         ("generator_cpu", "CPU of the generator", "cores", "Cores in use by all workers together."),
@@ -215,23 +215,26 @@ def places(history: History, behind: ChartAnnotations) -> list[Chart]:
     """Each entry point and node separately, if there are several."""
     if len(history.places) < 2:
         return []
-    named = [(number, printable(history.place_name(number))) for number in _worst_places(history)]
-    more = left_out(len(history.place_numbers), "place")
+    named = [(number, printable(history.place_name(number))) for number in _worst_endpoints(history)]
+    more = left_out(len(history.place_numbers), "endpoint")
     cut = sentences("Those that dropped the most and those with the highest p99.", more) if more else ""
     held = [_line(history.run, f"{number}:held", name) for number, name in named]
     delivered = [_line(history.run, f"{number}:delivered", name) for number, name in named]
     charts = [
-        behind.chart("Held by place", "count", held, note=cut),
-        behind.chart("Delivered by place", "/s", delivered, note=cut),
+        behind.chart("Held by endpoint", "count", held, note=cut),
+        behind.chart("Delivered by endpoint", "/s", delivered, note=cut),
     ]
-    for what, title in (("p50", "Median response time by place"), ("p99", "p99 of response time by place")):
+    for what, title in (
+        ("p50", "Median response time by endpoint"),
+        ("p99", "p99 of response time by endpoint"),
+    ):
         lines = [_percentile(history.run, f"{number}:response", what, name) for number, name in named]
         kind = _kind(history.run, "response")
         charts.append(behind.chart(title, "ms", lines, y_kind=kind, note=cut))
     return charts
 
 
-def _worst_places(history: History) -> list[int]:
+def _worst_endpoints(history: History) -> list[int]:
     """The endpoints to draw: those with the most drops and the slowest, so that a failed one is always among them."""
     numbers, run = history.place_numbers, history.run
     if len(numbers) <= LINES_MAX:
@@ -294,10 +297,10 @@ def _times(
         yield behind.chart(title, "ms", lines, note=note, y_kind=_kind(run, name))
 
 
-def _line(run: Timeline, name: str, words: str, **look: object) -> Line:
+def _line(run: Timeline, name: str, words: str, **style: object) -> Line:
     return Line(
         name=words, x=run.at_s(), y=run.mean(name), low=run.least(name), high=run.most(name),
-        gap=2.5 * run.grain_s, key=name, **look,  # type: ignore[arg-type]  # the other fields of a line
+        gap=2.5 * run.grain_s, key=name, **style,  # type: ignore[arg-type]  # the other fields of a line
     )  # fmt: skip
 
 
@@ -305,10 +308,10 @@ def _bars(run: Timeline, name: str, words: str) -> Line:
     return Line(name=words, x=run.at_s(), y=run.mean(name), high=run.most(name), look="bars", key=name)
 
 
-def _percentile(run: Timeline, name: str, what: str, words: str, **look: object) -> Line:
+def _percentile(run: Timeline, name: str, what: str, words: str, **style: object) -> Line:
     return Line(
         name=words, x=run.at_s(), y=run.milliseconds(name, what), middle="greatest",
-        gap=2.5 * run.grain_s, key=f"{name}.{what}", **look,  # type: ignore[arg-type]  # the other fields of a line
+        gap=2.5 * run.grain_s, key=f"{name}.{what}", **style,  # type: ignore[arg-type]  # the other fields of a line
     )  # fmt: skip
 
 

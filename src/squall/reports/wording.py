@@ -48,7 +48,7 @@ def verdict_sentence(record: RunRecord, summary: Summary) -> str:
     outcome = summary.verdict.outcome
     if outcome is None:
         lasted = f"after {duration(summary.duration_s)}" if summary.duration_s else "before its first second"
-        return f"NO VERDICT: the run did not come to its end, its record ends {lasted}."
+        return f"NO VERDICT: the run did not finish, its record ends {lasted}."
     incomplete = "" if record.complete else "; the record is not complete"
     return f"{outcome.upper()}: {_reason(record, summary)}{incomplete}."
 
@@ -93,7 +93,7 @@ def notes(record: RunRecord, summary: Summary) -> list[str]:
     lines += [f"{event.kind}: {event.text}" for event in record.events if event.kind == "store"]
     if not summary.events_complete:
         lines.append(
-            "a worker died: what it saw after its last report is missing, so events are at least these"
+            "a worker died: what it saw after its last report is missing, so event counts are lower bounds"
         )
     if summary.window_exceeded:
         times = counted(summary.window_exceeded, "time")
@@ -103,7 +103,7 @@ def notes(record: RunRecord, summary: Summary) -> list[str]:
     if summary.invalid_utf8:
         many = count(summary.invalid_utf8)
         lines.append(
-            f"text messages that were no UTF-8: {many}; RFC 6455 would close such a connection with 1007, squall kept it"
+            f"text messages with invalid UTF-8: {many}; RFC 6455 would close such a connection with 1007, squall kept it"
         )
     return [printable(each) for each in lines]
 

@@ -258,7 +258,7 @@ def _unquoted(node: yaml.ScalarNode) -> tuple[str, str] | None:
     """Text with typographic quotes, or without the quotes that it needs: what was meant, and the mistake."""
     text = node.value
     if node.style is None and len(text) > 1 and text[0] in "“”„‘«" and text[-1] in "“”‘’»":
-        return text[1:-1], f"stands in typographic quotes ({text[0]}{text[-1]}): write plain ones around it"
+        return text[1:-1], f"is in typographic quotes ({text[0]}{text[-1]}): write plain ones around it"
     if node.style in ("|", ">") and not text.strip():
         return str(node.style), f"is empty: text that begins with {node.style} needs quotes"
     return None

@@ -109,7 +109,7 @@ def _table(text: str, separator: str) -> Table:
     _check_names(names, table.rows, widest)
     if uneven:
         what = _SEPARATORS.get(separator, separator)
-        advice = f"they are separated by {what}, and values that hold one stand in quotes"
+        advice = f"they are separated by {what}, and values that contain one need quotes"
         if width == 1:
             advice = f"remove a title above the names, and quote values that hold {what}"
         elif narrowest < width == widest:

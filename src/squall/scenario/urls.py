@@ -59,7 +59,7 @@ def url_mistake(url: str) -> str | None:
         return "a WebSocket URL has no fragment (#…); write %23 for a # in the path or query"
     parts = _split(url)
     if parts is None:
-        return "host and port cannot be read; a port is 1 to 65535, an IPv6 address stands in [brackets]"
+        return "host and port cannot be read; a port is 1 to 65535, an IPv6 address goes in [brackets]"
     if not parts.hostname:
         return "names no host"
     return _misplaced_braces(parts)
@@ -73,7 +73,7 @@ def http_url_mistake(url: str) -> str | None:
         return "must begin with http:// or https://"
     parts = _split(url)
     if parts is None or not parts.hostname:
-        return "host and port cannot be read; a port is 1 to 65535, an IPv6 address stands in [brackets]"
+        return "host and port cannot be read; a port is 1 to 65535, an IPv6 address goes in [brackets]"
     return None
 
 
@@ -86,7 +86,7 @@ def _foreign_character(url: str) -> str | None:
     host = "" if parts is None else parts.hostname or ""
     if not host.isascii() and lookalike(host) is None:
         return f"the host is not ASCII; write it as {_ascii_host(host)}"
-    advice = "has no place in a URL" if lookalike(bad[0]) else "must be percent-encoded in a URL"
+    advice = "is not allowed in a URL" if lookalike(bad[0]) else "must be percent-encoded in a URL"
     return f"character {bad.start() + 1} ({_character_name(bad[0])}) {advice}"
 
 
@@ -113,9 +113,9 @@ def _split(url: str) -> SplitResult | None:
 def _misplaced_braces(parts: SplitResult) -> str | None:
     """Braces in a query may be literal; elsewhere a URL has only those of a {column}."""
     if {"{", "}"} & {*parts.netloc.rpartition("@")[2]}:
-        return "{column} cannot stand in the host or port"
+        return "{column} cannot be used in the host or port"
     if {"{", "}"} & {*without_placeholders(parts.path)}:
-        return "braces in the path that are no {column} must be percent-encoded: %7B and %7D"
+        return "braces in the path that are not a {column} must be percent-encoded: %7B and %7D"
     return None
 
 

@@ -3,7 +3,7 @@
 Each scenario holds its load, breaks nodes or load balancers, and ends once service was as before for 10 s, at the latest
 after twice the time that its recovery may take. `squall.findings.failover` says how recovery is measured, and
 `squall.verdict.failover` has the bounds. Messages are acknowledged, and sent again without an acknowledgement, so that
-the fate of each one is known in the end.
+the outcome of each one is known in the end.
 
 Without a target each scenario has a fresh bundled cluster. The clients of its last one also know the load balancer of the
 backup nodes. On a cluster of the user's own only those scenarios run for which it has the nodes and the commands.
@@ -518,7 +518,7 @@ _RULES: Final[tuple[tuple[str, Callable[[ScenarioOutcome], str]], ...]] = (
         ),
     ),
     (
-        "Spread the connections evenly over the nodes, so that each failure takes fewer of them along.",
+        "Spread the connections evenly over the nodes, so that each failure drops fewer of them.",
         lambda of: (
             f"{percent(of.failure.connection_loss)} of the connections missing"
             if of.validation.connection_loss_acceptable is False
@@ -534,7 +534,7 @@ _RULES: Final[tuple[tuple[str, Callable[[ScenarioOutcome], str]], ...]] = (
         ),
     ),
     (
-        "Give the cluster more room: the nodes that are left do not carry the load as before.",
+        "Give the cluster more capacity: the nodes that are left do not carry the load as before.",
         lambda of: "slower than before" if of.recovery.performance_restored is False else "",
     ),
     (

@@ -157,5 +157,5 @@ def check_columns(columns: Mapping[str, Sequence[str]], path: Path) -> None:
             raise FormatError(
                 f"{path}: the fields of {name} are {', '.join(written) or 'not named'}; "
                 f"this squall knows {', '.join(known)}",
-                hint="read it with the squall that wrote it (its version stands in run.json)",
+                hint="read it with the squall that wrote it (its version is in run.json)",
             )

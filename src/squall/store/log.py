@@ -186,7 +186,7 @@ class FrameReader:
     def _preamble(self, file: BinaryIO) -> bool:
         preamble = file.read(_PREAMBLE.size)
         if not MAGIC.startswith(preamble[: len(MAGIC)]):
-            raise StoreError(f"{self.path} is no log of a run", hint="give the folder that squall wrote")
+            raise StoreError(f"{self.path} is not a run log", hint="give the folder that squall wrote")
         if len(preamble) < _PREAMBLE.size:
             self.end = "torn"
             return False
@@ -238,7 +238,7 @@ def store_failure(error: OSError, path: Path) -> StoreError:
     reason = error.strerror or str(error)
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
         return StoreFull(
-            f"{path}: {reason.lower()}", hint="free some space, or give another place with --out"
+            f"{path}: {reason.lower()}", hint="free some space, or give another folder with --out"
         )
     if error.errno == errno.EFBIG:
         return StoreFull(
@@ -246,7 +246,7 @@ def store_failure(error: OSError, path: Path) -> StoreError:
         )
     if error.errno in (errno.EACCES, errno.EPERM, errno.EROFS):
         return StoreError(
-            f"{path}: {reason.lower()}", hint="check owner and mode, or give another place with --out"
+            f"{path}: {reason.lower()}", hint="check owner and mode, or give another folder with --out"
         )
     return StoreError(f"{path}: {reason.lower()}")
 
@@ -255,9 +255,9 @@ def unknown_version(path: Path, version: object) -> FormatError:
     """The error for a folder of another version of squall."""
     older = isinstance(version, int) and version < FORMAT_VERSION
     hint = (
-        "it is older than any that can be read; run the squall that wrote it (its version stands in run.json)"
+        "it is older than any that can be read; run the squall that wrote it (its version is in run.json)"
         if older
-        else "install a newer squall (the version that wrote the run stands in run.json)"
+        else "install a newer squall (the version that wrote the run is in run.json)"
     )
     return FormatError(
         f"{path} has format version {version!r}; this squall knows version {FORMAT_VERSION}", hint=hint

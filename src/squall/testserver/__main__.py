@@ -46,7 +46,7 @@ class _Parser(argparse.ArgumentParser):
     """argparse, with squall's exit code for wrong usage."""
 
     def error(self, message: str) -> NoReturn:
-        text = f"squall serve: {message}\n  hint: `squall serve --help` lists what there is\n"
+        text = f"squall serve: {message}\n  hint: `squall serve --help` lists the options\n"
         self.exit(ExitCode.SCENARIO, text)
 
 

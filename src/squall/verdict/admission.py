@@ -23,9 +23,7 @@ from squall.verdict.causes import BEFORE_OPEN, Cause, by_failure, is_lasting, su
 from squall.verdict.expressions import Bound, parse
 from squall.verdict.judgement import Estimate, judge_figure
 
-ALL_CONNECTS_FAIL: Final = (
-    "all first connects failed for a lasting reason; --keep-trying goes on all the same"
-)
+ALL_CONNECTS_FAIL: Final = "all first connects failed for a lasting reason; --keep-trying continues anyway"
 """The reason why such a run is stopped."""
 
 _TRIES_LEAST: Final = 3
@@ -104,7 +102,7 @@ def _established(totals: Totals, *, interrupted: bool) -> Judgement:
     words = f"{number(connections.established)} of {number(connections.attempted)} attempts"
     figure = Estimate.exact(connections.established, words)
     if is_blocked_locally(totals):
-        figure = Estimate(0, math.inf, f"{words}, by this machine's own doing")
+        figure = Estimate(0, math.inf, f"{words}, caused by this machine")
     elif interrupted and not connections.established and not connections.failed:
         figure = Estimate(0, math.inf, f"{words}, interrupted before the first was answered")
     cause = Cause("")

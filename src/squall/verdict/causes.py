@@ -30,14 +30,14 @@ class Cause(NamedTuple):
 _WRONG_ADDRESS: Final = "check the host and the port, and that the service runs"
 _MORE_PORTS: Final = (
     "connect from more addresses (--source-address), or widen net.ipv4.ip_local_port_range;"
-    " `squall doctor` shows the room"
+    " `squall doctor` shows the limits"
 )
-_NO_WEBSOCKET: Final = "check the port and the path: what answers there is no WebSocket service"
+_NO_WEBSOCKET: Final = "check the port and the path: what answers there is not a WebSocket service"
 _TIME_LIMIT: Final = (
     "see why the service ends connections: a restart, a limit on their age, or on the time without traffic"
     " (ping_interval keeps them busy)"
 )
-_OVERLOADED: Final = "the service or a proxy turns connections away: see its log and its limits"
+_OVERLOADED: Final = "the service or a proxy rejects connections: see its log and its limits"
 
 _KNOWN: Final[dict[str, Cause]] = {
     "resolve name_not_found": Cause("unknown host name", "check the host name in the URL"),
@@ -86,11 +86,11 @@ _KNOWN: Final[dict[str, Cause]] = {
     "upgrade reset": Cause(
         "reset before the upgrade was answered", "if the service speaks TLS, use wss://; else see its log"
     ),
-    "upgrade bad_answer": Cause("the answer to the upgrade is no HTTP", _NO_WEBSOCKET),
+    "upgrade bad_answer": Cause("the answer to the upgrade is not HTTP", _NO_WEBSOCKET),
     "upgrade no_upgrade_header": Cause("the answer to the upgrade lacks its Upgrade header", _NO_WEBSOCKET),
     "upgrade wrong_accept_key": Cause("the answer to the upgrade has a wrong key", _NO_WEBSOCKET),
     "upgrade status_401": Cause(
-        "401 at the upgrade", "the service wants credentials: give them by --header 'Authorization: …'"
+        "401 at the upgrade", "the service requires credentials: pass them with --header 'Authorization: …'"
     ),
     "upgrade status_403": Cause(
         "403 at the upgrade", "check the credentials, and the origin: --header 'Origin: …'"

@@ -102,14 +102,14 @@ def condition(text: str) -> Condition:
     match = _METRIC.fullmatch(text)
     if match is None:
         raise ScenarioError(
-            f"{text!r} is no condition; write one like error_rate>0.02 or ws_response_time: p(95)>100"
+            f"{text!r} is not a valid condition; write one like error_rate>0.02 or ws_response_time: p(95)>100"
         )
     name, rest = match.groups()
     if name not in FIGURES:
         return _on_metric(text.strip(), name, rest)
     bound = _BOUND.fullmatch(rest)
     if bound is None:
-        raise ScenarioError(f"{rest!r} is no bound on {name}; write {name}>{_example(name)}")
+        raise ScenarioError(f"{rest!r} is not a valid bound on {name}; write {name}>{_example(name)}")
     limit = read_limit(bound[2], FIGURES[name] or "share", part=not FIGURES[name])
     return Condition(text=text.strip(), name=name, operator=read_operator(bound[1]), limit=limit)
 

@@ -53,7 +53,7 @@ def read_limit(text: str, unit: str, *, part: bool = False) -> float:
     except ValueError as error:
         raise ScenarioError(str(error)) from None
     if not math.isfinite(limit):
-        raise ScenarioError(f"{text} is beyond every number: nothing could cross it")
+        raise ScenarioError(f"{text} is infinite: nothing could cross it")
     if part and limit > 1:
         likely = "" if "%" in text else f": write {limit:g}% or {limit / 100:g}"
         raise ScenarioError(f"{text} is above {'100%' if '%' in text else '1'}, which is all{likely}")
@@ -65,7 +65,7 @@ def _number_of(unit: str) -> Callable[[object], float]:
         try:
             return parse_number(text)
         except ValueError:
-            raise ValueError(f'"{text}" is no number of {unit}') from None
+            raise ValueError(f'"{text}" is not a number of {unit}') from None
 
     return read
 
@@ -141,8 +141,10 @@ def parse(metric: str, threshold: str) -> Bound:
     parsed_metric, selection = _parse_metric(metric)
     match = _THRESHOLD.fullmatch(threshold)
     if match is None:
-        several = "; several stand in a list" if len(re.findall(OPERATOR, threshold)) > 1 else ""
-        raise ScenarioError(f"{threshold!r} is no bound; write one like {_example(parsed_metric)}{several}")
+        several = "; put several in a list" if len(re.findall(OPERATOR, threshold)) > 1 else ""
+        raise ScenarioError(
+            f"{threshold!r} is not a valid bound; write one like {_example(parsed_metric)}{several}"
+        )
     aggregation, share = _parse_aggregation(parsed_metric, match[1], match[2] or match[3])
     return Bound(
         metric=parsed_metric,
@@ -179,7 +181,7 @@ def _cut_by_comma(before: Threshold | None, threshold: Threshold) -> str:
     if before is None or before.metric != threshold.metric or not _NUMBER.fullmatch(threshold.threshold):
         return ""
     return (
-        f"{threshold.threshold!r} is no bound: in a list, the comma before it ends {before.threshold!r}; "
+        f"{threshold.threshold!r} is not a valid bound: in a list, the comma before it ends {before.threshold!r}; "
         "write the number without a comma"
     )
 
@@ -205,7 +207,9 @@ def _parse_tags(metric: Metric, text: str) -> Selection:
     while position < len(text) or not values:
         match = _TAG.match(text, position)
         if match is None or not match[2] or (match[3] == "," and match.end() == len(text)):
-            raise ScenarioError(f"{{{text}}} are no tags; write them like {{phase:hold,type:critical}}")
+            raise ScenarioError(
+                f"{{{text}}} are not valid tags; write them like {{phase:hold,type:critical}}"
+            )
         tag = match[1]
         if tag not in metric.tags:
             listed = ", ".join(metric.tags)
@@ -251,14 +255,14 @@ def _parse_limit(metric: Metric, aggregation: str, text: str, threshold: str) ->
     per_second = (metric.kind == "counter" and aggregation == "rate") or metric.unit == "messages a second"
     if per_second and "%" in text:
         raise ScenarioError(
-            f"{threshold!r} is no bound: the rate of {metric.name} is per second, not a share"
+            f"{threshold!r} is not a valid bound: the rate of {metric.name} is per second, not a share"
         )
     try:
         limit = _PER_SECOND.sub("", text) if per_second else text
         part = metric.kind == "rate" and metric.unit == "share"
         return read_limit(limit, metric.unit, part=part)
     except ScenarioError as error:
-        raise ScenarioError(f"{threshold!r} is no bound: {error.message}") from None
+        raise ScenarioError(f"{threshold!r} is not a valid bound: {error.message}") from None
 
 
 def _known_values(scenario: Scenario, phases: Sequence[str] | None) -> Mapping[str, tuple[str, ...]]:

@@ -11,7 +11,7 @@ bounds are thresholds on metrics, and cover what these cover (`squall.verdict.th
 - **Stability score**: connection time held / planned, over the sustained phases.
 - **Stability checks** (`squall.findings.stability`): none fails. If only spikes made them fail, squall's own lag could
   be the cause, and the judgement counts as one on latency.
-- **Peak memory and processor** (`squall.metrics.resources`): the highest share in the sustained phases, and of several
+- **Peak memory and CPU** (`squall.metrics.resources`): the highest share in the sustained phases, and of several
   sources the highest. Required only if the scenario watches the target; otherwise listed as not measured. If more than
   a tenth of the samples failed, the peak may have been higher.
 """
@@ -75,8 +75,8 @@ def judge_readiness(
     totals: Totals, *, left: CleanupResult = CleanupResult(), watch: Watch | None = None
 ) -> list[ThresholdResult]:
     """Every bound of the set, for a finished run, with what it left open and what was to be watched."""
-    rulings = [_ruling(each, totals, watch) for each in READINESS]
-    return [*rulings, _stability_checks(totals), _cleanup(left)]
+    results = [_evaluate(each, totals, watch) for each in READINESS]
+    return [*results, _stability_checks(totals), _cleanup(left)]
 
 
 def ramp_events(interval: RampInterval, at_ns: int) -> list[Event]:
@@ -100,7 +100,7 @@ def ramp_events(interval: RampInterval, at_ns: int) -> list[Event]:
     ]
 
 
-def _ruling(requirement: Requirement, totals: Totals, watch: Watch | None) -> ThresholdResult:
+def _evaluate(requirement: Requirement, totals: Totals, watch: Watch | None) -> ThresholdResult:
     bound = f"{requirement.shown} ({requirement.asked})"
     if isinstance(requirement.of, str):
         metric, _, aggregation = requirement.of.partition(" ")
@@ -205,7 +205,7 @@ def _target_peak(figure: str) -> Measure:
         gauge = totals.resources.highest(figure, role="target", phases=phases)
         if gauge is None or gauge.most is None:
             return None
-        words = f"{percent(gauge.most)}, the highest of {counted(gauge.count, 'look')}"
+        words = f"{percent(gauge.most)}, the highest of {counted(gauge.count, 'sample')}"
         if gauge.missed > _MISSED_MAX * (gauge.count + gauge.missed):
             return Estimate(gauge.most, math.inf, f"{words}; {number(gauge.missed)} more failed")
         return Estimate.exact(gauge.most, words)

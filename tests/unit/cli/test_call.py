@@ -92,7 +92,7 @@ def test_wrong_usage_is_104_and_names_the_help(
     called = squall(*arguments)
     assert called.code == 104
     assert words in called.err
-    assert "--help` lists what there is" in called.err
+    assert "--help` lists the options" in called.err
     assert called.out == ""
 
 

@@ -76,7 +76,7 @@ def test_files_that_fit_make_a_context(made: Certificates) -> None:
         (lambda _: b"\xfe\xed\xfe\xed\0\0\0\2", "keytool -importkeystore"),
         (lambda made: made.client.key.read_bytes(), "has no certificate, but a "),
         (lambda made: made.ca.read_text().encode("utf-16"), "saved as UTF-16"),
-        (lambda made: made.ca.read_bytes()[:200], "cut off"),
+        (lambda made: made.ca.read_bytes()[:200], "truncated PEM"),
         (lambda _: b"", "has no certificate; PEM has a line -----BEGIN CERTIFICATE-----"),
         (lambda _: b"\x30", "has no certificate; PEM"),
     ],

@@ -55,7 +55,7 @@ def test_a_promise_that_is_broken_asks_by_what() -> None:
     assert [each.evidence for each in found] == [
         ("failed: promise: exactly-once violations == 0 (2 duplicated)",)
     ]
-    assert "do not check what was delivered" in found[0].advice
+    assert "before the message is stored" in found[0].advice
 
 
 def test_slow_while_the_processor_is_full_asks_for_more_processor() -> None:
@@ -104,8 +104,8 @@ def test_memory_has_its_own() -> None:
         (a_run(connections(0, attempted=1, failed=1)), "why connects fail"),
         (a_run(connections(0, dropped=1)), "why connections are dropped"),
         (a_run(messages(100, delivered=99, lost=1)), "Trace a lost message"),
-        (a_run(messages(10, duplicated=1)), "several ways"),
-        (a_run(messages(10, corrupted_body=1)), "checksums did not fit"),
+        (a_run(messages(10, duplicated=1)), "parallel paths"),
+        (a_run(messages(10, corrupted_body=1)), "checksums did not match"),
         (a_run(messages(10, delivered=8, not_sent_target=2)), "read as fast as"),
         (a_run(connections(0, closed=1)), "answer close frames"),
     ],

@@ -72,10 +72,10 @@ def test_no_time_of_sending_is_claimed_for_what_has_none() -> None:
     died = {"sent": 100, "delivered": 90, "lost": 0, "unknown": 10}
     some = SentBadlySecond(second=67, lost=0, unknown=4, retried=0)
     assert delivery_sentences(summary(seconds=(some,), **died)) == [
-        "10 of 100 with an unknown end, 4 of them sent 1:07–1:08."
+        "10 of 100 with an unknown outcome, 4 of them sent 1:07–1:08."
     ]
     more = SentBadlySecond(second=67, lost=0, unknown=11, retried=0)
-    assert delivery_sentences(summary(seconds=(more,), **died)) == ["10 of 100 with an unknown end."]
+    assert delivery_sentences(summary(seconds=(more,), **died)) == ["10 of 100 with an unknown outcome."]
 
 
 def test_what_is_lost_is_told_with_its_streams_its_time_and_the_faults_that_were_on() -> None:

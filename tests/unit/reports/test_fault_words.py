@@ -77,21 +77,19 @@ def test_drops_are_not_laid_at_the_targets_door_where_faults_ended_as_many() -> 
         summary = msgspec.structs.replace(passed()[1], faults=Faults(reconciliation=found))
         return lines(reconciliation=found)[1:], not_sent_by(summary)
 
-    words = (
-        "connections dropped 1,200: faults ended as many connections, so that none need be the target's doing"
-    )
-    assert said(1200, 1201) == ([words], "a fault's or the target's doing")
-    assert said(1200, 7) == (["connections dropped 1,200: faults ended 7 connections"], "the target's doing")
-    assert said(1200, 0) == said(0, 7) == ([], "the target's doing")
-    assert not_sent_by(passed()[1]) == "the target's doing"
+    words = "connections dropped 1,200: faults ended as many connections, which can explain all drops"
+    assert said(1200, 1201) == ([words], "a fault or the target")
+    assert said(1200, 7) == (["connections dropped 1,200: faults ended 7 connections"], "the target")
+    assert said(1200, 0) == said(0, 7) == ([], "the target")
+    assert not_sent_by(passed()[1]) == "the target"
 
 
 @pytest.mark.parametrize(
     ("least", "most", "words"),
     [
-        (9, 9, "all squall's own faults' doing, by count"),
-        (4, 4, "4 squall's own faults' doing, by count"),
-        (4, 6, "4 squall's own faults' doing, by count; up to 2 more may be, the log does not settle it"),
+        (9, 9, "all caused by injected faults, by count"),
+        (4, 4, "4 caused by injected faults, by count"),
+        (4, 6, "4 caused by injected faults, by count; up to 2 more may be, the log does not settle it"),
         (0, 6, "up to 6 may be, the log does not settle it"),
     ],
 )

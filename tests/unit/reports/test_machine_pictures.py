@@ -34,12 +34,12 @@ def test_shares_are_compared_and_absolute_figures_stand_by_role() -> None:
         )  # fmt: skip
     charts = drawn(told)
     assert lines(charts) == [
-        ("Processor", ["a", "host"]),
+        ("CPU", ["a", "host"]),
         ("Memory: the target", ["a"]),
         ("Memory: the generator", ["squall"]),
         ("Memory: the host", ["host"]),
         ("Sockets by state: a", ["established"]),
-        ("Figures of its own: a", ["queue"]),
+        ("Custom metrics: a", ["queue"]),
     ]
     assert charts[0].lines[0].key == "a:cpu_share"
     assert all(max(line.y) < 10_000_000 for line in charts[1].lines), (

@@ -114,7 +114,7 @@ def test_the_dead_and_the_slow_place_are_among_those_that_are_drawn() -> None:
     charts = run_charts.places(told, chart_annotations(told))
     assert all({"ws://7", "ws://8"} <= {line.name for line in chart.lines} for chart in charts)
     assert all(len(chart.lines) == 6 for chart in charts)
-    assert all(chart.note.endswith("3 more places are not drawn.") for chart in charts)
+    assert all(chart.note.endswith("3 more endpoints are not drawn.") for chart in charts)
     told = with_places(9, 9, 9, 9, 9, 9, 9, 9, 0, slow=8)
     assert "ws://8" in [line.name for line in run_charts.places(told, chart_annotations(told))[0].lines], (
         "all others dropped"

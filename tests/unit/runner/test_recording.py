@@ -214,7 +214,7 @@ def test_whoever_waits_hears_of_the_next_interval() -> None:
 
 
 def test_a_threshold_that_is_none_is_refused() -> None:
-    with pytest.raises(Exception, match="is no bound"):
+    with pytest.raises(Exception, match="is not a valid bound"):
         recording(thresholds={"ws_response_time": {"threshold": "fast", "abortOnFail": True}})
 
 

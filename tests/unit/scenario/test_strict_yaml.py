@@ -109,8 +109,8 @@ def test_what_yaml_allows_is_read(text: str, tree: Any) -> None:
     ("text", "path", "words"),
     [
         ("send: {text: hunter2, world}\n", ("send", "world"), "text with a comma needs quotes"),
-        ("a:\n  b: “hunter2”\n", ("a", "b"), "stands in typographic quotes (“”)"),
-        ("a: [1, „hunter2“]\n", ("a", 1), "stands in typographic quotes"),
+        ("a:\n  b: “hunter2”\n", ("a", "b"), "is in typographic quotes (“”)"),
+        ("a: [1, „hunter2“]\n", ("a", 1), "is in typographic quotes"),
         ("ws_sessions: >9\n", ("ws_sessions",), "text that begins with > needs quotes"),
     ],
 )

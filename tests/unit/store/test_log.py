@@ -230,7 +230,7 @@ def test_a_log_of_another_format_version_is_named(tmp_path: Path) -> None:
 def test_another_file_is_no_log(tmp_path: Path) -> None:
     path = tmp_path / "record.log"
     path.write_text("2026-01-31 all is well")
-    with pytest.raises(StoreError, match="no log of a run"):
+    with pytest.raises(StoreError, match="not a run log"):
         read(path)
 
 

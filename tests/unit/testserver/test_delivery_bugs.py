@@ -1,4 +1,4 @@
-"""Each bug does what its name says to the deliveries that it strikes, and nothing to the others."""
+"""Each bug does what its name says to the deliveries that it affects, and nothing to the others."""
 
 from __future__ import annotations
 

@@ -16,7 +16,11 @@ from squall.verdict.causes import by_failure, cause_of, is_lasting, summarize
         (Failure("connect", "no_local_port", "tester"), "no local port left", "--source-address"),
         (Failure("connect", "too_many_files", "tester"), "no more open files", "ulimit -n"),
         (Failure("tls", "certificate_untrusted", "target"), "not trusted", "--ca-file"),
-        (Failure("upgrade", "status_200", "target"), "an ordinary HTTP answer (200)", "no WebSocket service"),
+        (
+            Failure("upgrade", "status_200", "target"),
+            "an ordinary HTTP answer (200)",
+            "not a WebSocket service",
+        ),
         (Failure("upgrade", "status_301", "target"), "301 at the upgrade", "redirects"),
         (Failure("upgrade", "status_401", "target"), "401 at the upgrade", "Authorization"),
         (Failure("upgrade", "status_404", "target"), "404 at the upgrade", "path"),

@@ -63,14 +63,14 @@ def test_the_finding_says_why() -> None:
 @pytest.mark.parametrize(
     ("text", "words"),
     [
-        ("", "no condition"),
+        ("", "not a valid condition"),
         ("eror_rate>0.1", 'did you mean "error_rate"'),
         ("ws_respons_time: p(95)>1", 'did you mean "ws_response_time"'),
-        ("error_rate: p(95)>1", "no bound on error_rate"),
+        ("error_rate: p(95)>1", "not a valid bound on error_rate"),
         ("error_rate>5ms", "'5ms' is not a share"),
         ("error_rate>2", "write 2% or 0.02"),
         ("active_connections>10.000", "write 10 or 10000"),
-        ("average_latency>quick", "no bound"),
+        ("average_latency>quick", "not a valid bound"),
         ("average_latency>5parsec", "parsec"),
         ("ws_response_time: rate>1", "has no"),
     ],

@@ -72,20 +72,20 @@ def test_a_close_code_is_a_number() -> None:
         ("ws response", "p(95)<200", "is no metric"),
         ("ws_response_time{phas:hold}", "avg<1", 'no tag "phas"; did you mean "phase"'),
         ("ws_connections{type:a}", "value>1", 'no tag "type"; it has phase'),
-        ("ws_response_time{}", "avg<1", "are no tags"),
-        ("ws_response_time{phase:hold,}", "avg<1", "are no tags"),
-        ("ws_response_time{phase:}", "avg<1", "are no tags"),
+        ("ws_response_time{}", "avg<1", "are not valid tags"),
+        ("ws_response_time{phase:hold,}", "avg<1", "are not valid tags"),
+        ("ws_response_time{phase:}", "avg<1", "are not valid tags"),
         ("ws_response_time{phase:a,phase:b}", "avg<1", "given twice"),
         ("ws_close_code{code:x}", "count<1", "a close code is a number"),
-        ("ws_response_time", "95%<200", "is no bound; write one like p(95)<200"),
-        ("ws_response_time", "p(95)<200, p(99)<500", "several stand in a list"),
+        ("ws_response_time", "95%<200", "is not a valid bound; write one like p(95)<200"),
+        ("ws_response_time", "p(95)<200, p(99)<500", "put several in a list"),
         ("ws_response_time", "p(95)<1.000", "write 1 or 1000"),
         ("ws_response_time", "p(95)<0,2s", "write 0.2s"),
         ("ws_connect_failed", "rate<5", "write 5% or 0.05"),
         ("ws_errors", "rate<1%", "is per second, not a share"),
         ("http_req_duration", "p(95)<200", 'did you mean "ws_response_time"'),
         ("http.response_time.p99", "p(95)<200", 'did you mean "ws_response_time"'),
-        ("ws_response_time", "p(95)=200", "is no bound; write one like p(95)<200"),
+        ("ws_response_time", "p(95)=200", "is not a valid bound; write one like p(95)<200"),
         ("ws_response_time", "p(101)<200", "a percentile is a number from 0 to 100"),
         ("ws_response_time", "p(0.95)<200", "write p(95)"),
         ("ws_response_time", "p.999<200", "write p(99.9)"),
@@ -94,12 +94,12 @@ def test_a_close_code_is_a_number() -> None:
         ("ws_response_time", "rate<200", "is a trend"),
         ("ws_response_time", "avg<5xs", "is not a duration"),
         ("ws_msgs_lost", "p(95)<1", "has no percentiles; it has count, rate"),
-        ("ws_msgs_lost", "count<5ms", "is no number of messages"),
+        ("ws_msgs_lost", "count<5ms", "is not a number of messages"),
         ("target_figure", "max<5", "needs its figure: target_figure{figure:NAME}"),
-        ("target_memory_bytes", "max<5 lightyears", "is no bound"),
+        ("target_memory_bytes", "max<5 lightyears", "is not a valid bound"),
         ("target_memory_bytes", "max<5xy", "size"),
-        ("target_memory_share", "max<1e-", "is no bound"),
-        ("target_memory_share", "max<1e999", "is beyond every number"),
+        ("target_memory_share", "max<1e-", "is not a valid bound"),
+        ("target_memory_share", "max<1e999", "is infinite"),
     ],
 )
 def test_what_is_not_understood_is_said_in_words(metric: str, threshold: str, said: str) -> None:
@@ -137,12 +137,12 @@ def test_a_number_that_a_list_cuts_at_its_comma_is_named_so() -> None:
 
     asked = bounds("p(95)<200", "p(99)<1", "500")
     assert problems(asked.thresholds, asked) == [
-        "ws_response_time: '500' is no bound: in a list, the comma before it ends 'p(99)<1'; "
+        "ws_response_time: '500' is not a valid bound: in a list, the comma before it ends 'p(99)<1'; "
         "write the number without a comma"
     ]
     alone = bounds("500")
     assert problems(alone.thresholds, alone) == [
-        "ws_response_time: '500' is no bound; write one like p(95)<200"
+        "ws_response_time: '500' is not a valid bound; write one like p(95)<200"
     ]
 
 

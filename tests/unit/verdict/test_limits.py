@@ -35,7 +35,7 @@ def test_a_limit_is_in_the_unit_of_its_metric(text: str, unit: str, limit: float
         ("1.000", "ms", "write 1 or 1000"),
         ("1,5", "ms", "write 1.5"),
         ("10.000", "messages", "write 10 or 10000"),
-        ("5ms", "messages", '"5ms" is no number of messages'),
+        ("5ms", "messages", '"5ms" is not a number of messages'),
         ("1,5%", "share", "write 1.5%"),
         ("5", "share", "write 5% or 0.05"),
     ],

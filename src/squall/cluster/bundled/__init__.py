@@ -12,7 +12,7 @@ etcd, members  finds etcd; its members, which keep state, and the partitions bet
 health_checks  take nodes out of a load balancer, and back in
 ports          ports that no other program can take meanwhile
 event_log      what was done and seen, with exact times
-client         what everybody else uses: starts a cluster, speaks with its supervisor
+client         the interface for other packages: starts a cluster, calls its supervisor
 
 load balancer ─ relay ─ node        The health checks take the same way.
 """

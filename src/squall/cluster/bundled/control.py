@@ -15,7 +15,7 @@ from squall.errors import EnvironmentFailure, ExitCode, PlanError, SquallError
 
 
 class Request(msgspec.Struct, frozen=True, kw_only=True):
-    """What is asked. `stay`: go on when the process that started the cluster ends."""
+    """A request to the supervisor. `stay`: keep running when the process that started the cluster ends."""
 
     what: Literal["status", "act", "stay", "down"]
     action: Action = "start"
@@ -23,7 +23,7 @@ class Request(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ServerStatus(msgspec.Struct, frozen=True, kw_only=True):
-    """How a node or a load balancer is."""
+    """The status of a node or a load balancer."""
 
     name: str
     state: State
@@ -35,7 +35,7 @@ class ServerStatus(msgspec.Struct, frozen=True, kw_only=True):
     connections: int | None = None
     """How many connections a node holds; None if it doesn't answer, and for a load balancer."""
     answers: bool = False
-    """Whether it answered a health check just now, on the way that its load balancer takes."""
+    """Whether it answered a health check just now, over the same route as its load balancer."""
     is_isolated: bool = False
     is_taken_out: bool = False
     """Whether the load balancer sends it no new connections."""
@@ -44,7 +44,7 @@ class ServerStatus(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Answer(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """What the supervisor answers: how the cluster is, or why something failed."""
+    """The supervisor's response: the status of the cluster, or an error."""
 
     servers: tuple[ServerStatus, ...] = ()
     log: str = ""
@@ -84,7 +84,7 @@ async def ask(folder: Path, request: Request) -> Answer | None:
     """Ask the supervisor; None if it ended before it answered, as it does for `down`.
 
     Raises:
-        PlanError: what was asked is wrong.
+        PlanError: the request is invalid.
         EnvironmentFailure: there is no cluster, or it couldn't do it.
     """
     try:

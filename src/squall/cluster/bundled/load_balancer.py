@@ -16,7 +16,7 @@ from squall.cluster.bundled.nginx import HEALTH_PATH, configuration
 from squall.cluster.bundled.server import Server
 
 _RELOAD_MAX_S: Final = 5.0
-_LOOK_EVERY_S: Final = 0.02
+_POLL_S: Final = 0.02
 _ACCEPTING: Final = ["nginx:", "worker", "process"]
 """What a worker calls itself until it is told to finish; then it `is shutting down`."""
 
@@ -74,8 +74,8 @@ class LoadBalancer(Server):
         self.signal(signal.SIGHUP)
         with suppress(TimeoutError):
             async with asyncio.timeout(_RELOAD_MAX_S):
-                while self.state == "up" and old & self._accepting():  # noqa: ASYNC110 - nginx tells nobody
-                    await asyncio.sleep(_LOOK_EVERY_S)
+                while self.state == "up" and old & self._accepting():  # noqa: ASYNC110 - nginx has no event for it
+                    await asyncio.sleep(_POLL_S)
 
     def _accepting(self) -> set[int]:
         """The workers, without those that only finish what they have."""

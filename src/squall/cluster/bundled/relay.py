@@ -77,7 +77,7 @@ class _End(asyncio.Protocol):
             return
         other.other = None
         if self.link.is_cut:
-            self.link.widowed.append(other)
+            self.link.orphaned.append(other)
         else:
             other.transport.close()
 
@@ -87,7 +87,7 @@ class _Link:
 
     def __init__(self, port_pairs: Sequence[tuple[int, int]], tasks: asyncio.TaskGroup) -> None:
         self.ends: set[_End] = set()
-        self.widowed: list[_End] = []
+        self.orphaned: list[_End] = []
         self.is_cut = False
         self._port_pairs = port_pairs
         self._tasks = tasks
@@ -98,9 +98,9 @@ class _Link:
         self.is_cut = False
         for port, to in self._port_pairs:
             self._servers.append(await self._listen(port, to))
-        for end in self.widowed:
+        for end in self.orphaned:
             end.transport.close()
-        self.widowed.clear()
+        self.orphaned.clear()
         for end in self.ends:
             end.flow()
 

@@ -15,7 +15,7 @@ from squall.cluster.bundled.process_group import ProcessGroup
 from squall.errors import EnvironmentFailure
 
 State = Literal["down", "starting", "up", "paused", "stopping", "stopped", "killed", "ended"]
-"""`ended`: by itself, or by somebody else."""
+"""`ended`: by itself, or by another process."""
 
 START_TIMEOUT_S: Final = 30.0
 _ASK_EVERY_S: Final = 0.02
@@ -86,7 +86,7 @@ class Server:
             self.state = "up"
 
     async def stop(self) -> None:
-        """Let it end in order."""
+        """Shut it down gracefully."""
         if self._group is not None:
             self.state = "stopping"
             self.signal(signal.SIGTERM)

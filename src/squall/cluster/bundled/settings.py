@@ -90,7 +90,7 @@ def folder_of(name: str) -> Path:
     """
     if not _NAME.fullmatch(name):
         raise PlanError(
-            f"{name!r} is no name for a cluster", hint="1 to 32 letters, digits, dashes and underscores"
+            f"{name!r} is not a valid cluster name", hint="1 to 32 letters, digits, dashes and underscores"
         )
     runtime = os.environ.get("XDG_RUNTIME_DIR")
     root = Path(runtime) / "squall" if runtime else Path(tempfile.gettempdir()) / f"squall-{os.getuid()}"
@@ -108,7 +108,7 @@ def make_private(folder: Path) -> None:
     """Make a folder that only this user can enter.
 
     Raises:
-        EnvironmentFailure: it can't be made, or belongs to somebody else.
+        EnvironmentFailure: it can't be made, or belongs to another user.
     """
     try:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)

@@ -39,7 +39,7 @@ class _Parser(argparse.ArgumentParser):
     """argparse, with squall's exit code for wrong usage."""
 
     def error(self, message: str) -> NoReturn:
-        said = f"squall proxy: {message}\n  hint: `squall proxy --help` lists what there is\n"
+        said = f"squall proxy: {message}\n  hint: `squall proxy --help` lists the options\n"
         self.exit(ExitCode.SCENARIO, said)
 
 
