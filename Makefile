@@ -8,6 +8,9 @@ HOT := src/squall/_native.py src/squall/record/counters.py src/squall/statistics
 
 LOCK = uv pip compile -q --universal --generate-hashes --no-header --no-annotate $(UPGRADE)
 
+# The tests start hundreds of processes; without cached bytecode each of them would compile all of squall.
+unexport PYTHONDONTWRITEBYTECODE
+
 .DEFAULT_GOAL := help
 .PHONY: help setup demo test suite controls check bench lock clean
 

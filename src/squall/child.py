@@ -10,6 +10,7 @@ import json
 import select
 import subprocess
 import tempfile
+import threading
 from collections.abc import Sequence
 from typing import IO, Any, Final
 
@@ -85,9 +86,13 @@ class Child:
 
     def leave(self) -> None:
         """Let it go on without this process; it must not end with its standard input."""
-        if self._process is not None:
-            self._process.returncode = 0  # it is never waited for
-        self.stop()
+        process, errors = self._process, self._errors
+        self._process = self._errors = None
+        if process is None:
+            return
+        for file in filter(None, (process.stdin, process.stdout, errors)):
+            file.close()
+        threading.Thread(target=process.wait, daemon=True).start()  # or it would stay as a zombie
 
     def _report_of(self, process: subprocess.Popen[bytes], errors: IO[bytes]) -> dict[str, Any]:
         assert process.stdout is not None  # noqa: S101 - start requests a pipe

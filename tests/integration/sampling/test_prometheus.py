@@ -144,9 +144,9 @@ def endless(connection: socket.socket, _: bytes) -> None:
         (lambda it, _: it.sendall(page("", "404 Not Found")), "answered with status 404"),
         (lambda it, _: it.sendall(page("", "302 Found")), "answered with status 302"),
         (lambda it, _: it.sendall(b"SSH-2.0-OpenSSH_9.6\r\n"), "its answer is not HTTP (BadStatusLine)"),
-        (lambda _it, _: None, "no HTTP|failed"),
-        (lambda it, _: it.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nx"), "no HTTP"),
-        (lambda it, _: it.sendall(b"HTTP/1.1 200 OK\r\n" + b"A: b\r\n" * 500), "no HTTP"),
+        (lambda _it, _: None, "not HTTP|failed"),
+        (lambda it, _: it.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nx"), "not HTTP"),
+        (lambda it, _: it.sendall(b"HTTP/1.1 200 OK\r\n" + b"A: b\r\n" * 500), "not HTTP"),
     ],
     ids=["silent", "trickling", "html", "missing", "elsewhere", "ssh", "closed", "cut", "headers"],
 )
@@ -220,5 +220,5 @@ def test_no_tls_where_tls_was_asked_for_is_said() -> None:
     with serving(lambda it, _: it.sendall(page(""))) as port:
         watched = PrometheusSampler("n", f"https://127.0.0.1:{port}/", headers={}, metrics={}, timeout_s=0.5)
         found = watched.sample(0, 0)
-    assert "TLS failed" in found.problem or "no whole page" in found.problem
+    assert "TLS failed" in found.problem or "no complete page" in found.problem
     assert found.memory_bytes is None

@@ -71,7 +71,7 @@ def test_what_cannot_be_started_says_why() -> None:
         one = serve()
         with one, pytest.raises(PlanError, match="running already"):
             one.__enter__()
-    with pytest.raises(EnvironmentFailure, match="there are lose"):
+    with pytest.raises(EnvironmentFailure, match="choose from lose"):
         broken_server("loses").__enter__()  # type: ignore[arg-type] # a mistake
 
 
@@ -175,5 +175,5 @@ def test_the_wire_log_is_what_the_service_did_whatever_its_bugs(tmp_path: Path) 
 def test_a_wire_log_is_never_written_over(tmp_path: Path) -> None:
     with serve(wire_log=tmp_path):
         pass
-    with pytest.raises(EnvironmentFailure, match=r"node-0\.jsonl is there already"):
+    with pytest.raises(EnvironmentFailure, match=r"node-0\.jsonl exists already"):
         serve(wire_log=tmp_path).__enter__()
