@@ -18,16 +18,22 @@ if TYPE_CHECKING:
     from squall.scenario.loader import load_scenario
     from squall.scenario.models import Scenario
     from squall.users.failures import ActionFailed, NoReply, WrongReply
+    from squall.users.graphql import GraphQLUser
+    from squall.users.socketio import SocketIOUser
+    from squall.users.stomp import StompUser
     from squall.users.user import User
 
 __all__ = [
     "ActionFailed",
     "ConnectionManager",
+    "GraphQLUser",
     "LoadTester",
     "NoReply",
     "PerformanceMonitor",
     "RunRecord",
     "Scenario",
+    "SocketIOUser",
+    "StompUser",
     "User",
     "WrongReply",
     "load_scenario",
@@ -41,11 +47,14 @@ __getattr__ = _moved.on_first_use(
     {
         "ActionFailed": "squall.users.failures",
         "ConnectionManager": "squall.runner.connections",
+        "GraphQLUser": "squall.users.graphql",
         "LoadTester": "squall.api",
         "NoReply": "squall.users.failures",
         "PerformanceMonitor": "squall.runner.performance_monitor",
         "RunRecord": "squall.record.run",
         "Scenario": "squall.scenario.models",
+        "SocketIOUser": "squall.users.socketio",
+        "StompUser": "squall.users.stomp",
         "User": "squall.users.user",
         "WrongReply": "squall.users.failures",
         "load_scenario": "squall.scenario.loader",

@@ -14,7 +14,7 @@ from typing import Annotated, Any, Final, Literal, NoReturn
 import typer
 
 from squall.cli.cluster import cluster
-from squall.cli.flags import program_parameters, with_flags, with_parameters
+from squall.cli.flags import FLAGS, parameter_of, program_parameters, with_flags, with_parameters
 from squall.cli.help import Command, Group, Later
 from squall.cli.state import State
 from squall.series.catalogue import SERIES
@@ -160,6 +160,47 @@ def _packaged(name: str) -> Callable[[], Any]:
 
 for _name, _about in SERIES.items():
     app.command(_name, cls=Later, rich_help_panel=_RUN, help=_about)(_packaged(_name))
+
+
+@_command(_BEFORE, "squall new chat.py")
+def new(
+    ctx: typer.Context,
+    file: Annotated[str, typer.Argument(metavar="FILE", help=".py for a user in Python, .yaml for steps")],
+) -> None:
+    """Write a commented example of a test."""
+    from squall.cli.new_file import write_example
+
+    write_example(_state(ctx), file)
+
+
+_OF_ONE_USER: Final = [
+    flag for flag in FLAGS if flag.setting.startswith(("target.", "seed", "exchange.on_error"))
+]
+
+
+@app.command("try", cls=Command, rich_help_panel=_BEFORE, epilog="squall try chat.py -t ws://127.0.0.1:8765/")
+@with_parameters([parameter_of(flag, help=flag.about, show_default=False) for flag in _OF_ONE_USER])
+def try_(
+    ctx: typer.Context,
+    file: Annotated[str, typer.Argument(metavar="FILE", help="a script, or a scenario with users or steps")],
+    duration: Annotated[
+        str, typer.Option("--duration", "-d", help="how long the user stays", metavar="DURATION")
+    ] = "5s",
+    population: Annotated[
+        str | None, typer.Option(help="whose user it is; by default the first with users", metavar="NAME")
+    ] = None,
+    raw: Annotated[
+        bool, typer.Option("--raw", help="show whole messages, with secrets and binary content")
+    ] = False,
+    **flags: Any,
+) -> None:
+    """Run one user, and show each message that it sends and receives.
+
+    Then shows its figures. The scenario's load, faults and thresholds are not used, and no run folder is kept.
+    """
+    from squall.cli.trying import try_user
+
+    raise typer.Exit(try_user(_state(ctx), file, flags, duration=duration, population=population, is_raw=raw))
 
 
 @_command(_BEFORE, "squall plan chat.yaml --connections 500")

@@ -107,7 +107,8 @@ drop a connection on which nothing arrives for so long, pings included, as in 2s
     --keep-trying/--no-keep-trying | load.keep_trying | no | \
 keep trying if no connection succeeds, for a service that is starting
 The traffic
-    --exchange NAME | exchange.kind | echo | echo, idle, push, ack, acked_push, room or relay; request needs a file
+    --exchange NAME | exchange.kind | echo | \
+echo, idle, push, ack, acked_push, room or relay; request, steps and user need a file
     --data FILE | data.file | | CSV file with a row for each session: {column} in URL and headers, self.data of a user
     --on-error NAME | exchange.on_error | stop | when the code of a user raises: stop the run, or count it
     --rate RATE | traffic.rate | 1/s | messages per second and connection

@@ -78,10 +78,24 @@ def as_text(value: Any) -> str:
     return value if isinstance(value, str) else msgspec.json.encode(value).decode()
 
 
+def with_values(template: Any, values: Mapping[str, Any]) -> Any:
+    """A text or mapping with its placeholders filled. In a mapping, a placeholder alone keeps the type of its value."""
+    return fill(template, values, value=as_text) if isinstance(template, str) else _typed(template, values)
+
+
+def _typed(part: Any, values: Mapping[str, Any]) -> Any:
+    if isinstance(part, str):
+        is_alone = part[:1] == "{" and part[-1] == "}" and part[1:-1] in values
+        return values[part[1:-1]] if is_alone else with_values(part, values)
+    if isinstance(part, dict):
+        return {with_values(key, values): _typed(each, values) for key, each in part.items()}
+    return [_typed(each, values) for each in part] if isinstance(part, (list, tuple)) else part
+
+
 Check = Callable[[ReceivedMessage], bool]
 
 
-def checks_of(conditions: Sequence[Condition], row: Mapping[str, str]) -> tuple[Check, ...]:
+def checks_of(conditions: Sequence[Condition], row: Mapping[str, Any]) -> tuple[Check, ...]:
     """Conditions for a session with this row of the data."""
     return tuple(_check_of(condition, row) for condition in conditions)
 
@@ -96,7 +110,7 @@ def meets_any(heard: ReceivedMessage, checks: Sequence[Check]) -> bool:
     return any(check(heard) for check in checks)
 
 
-def _check_of(condition: Condition, row: Mapping[str, str]) -> Check:
+def _check_of(condition: Condition, row: Mapping[str, Any]) -> Check:
     path = None if condition.field is None else parsed_path(condition.field)
 
     def found_in(heard: ReceivedMessage) -> Any:
@@ -110,15 +124,15 @@ def _check_of(condition: Condition, row: Mapping[str, str]) -> Check:
         return lambda heard: (
             (value := found_in(heard)) is not MISSING and expression.search(as_text(value)) is not None
         )
-    expected = fill(condition.equals, row) if isinstance(condition.equals, str) else condition.equals
+    expected = with_values(condition.equals, row) if path is None else _typed(condition.equals, row)
     return lambda heard: _same(found_in(heard), expected)
 
 
-def _filled(expression: str, row: Mapping[str, str]) -> str:
+def _filled(expression: str, row: Mapping[str, Any]) -> str:
     """A regular expression with the values of its columns, which match literally; other braces stay, as in `a{2}`."""
     return re.sub(
         r"\{([^{}\d][^{}]*)\}",
-        lambda match: re.escape(row[match[1]]) if match[1] in row else match[0],
+        lambda match: re.escape(as_text(row[match[1]])) if match[1] in row else match[0],
         expression,
     )
 

@@ -18,7 +18,7 @@ from urllib.parse import quote, unquote, urlsplit
 from squall.errors import ScenarioError
 from squall.scenario.cluster import command_secrets
 from squall.scenario.codec import SECRET_NAME, public_subprotocols
-from squall.scenario.data import WRITTEN_OUT, basic_authorization, columns, columns_of, read_rows
+from squall.scenario.data import WRITTEN_OUT, basic_authorization, columns, columns_of, read_rows, steps_in
 from squall.scenario.models import Population, Scenario
 from squall.scenario.urls import MASK
 
@@ -137,6 +137,7 @@ def _written_out(population: Population) -> Iterator[Any]:
     """The templates of what a population's sessions send."""
     yield from (getattr(population.exchange, name, None) for name in WRITTEN_OUT)
     yield from (step.send for step in population.opening)
+    yield from (step.send for _, step in steps_in(population.exchange))
 
 
 def _secrets_in(template: Any, key: str = "") -> Iterator[str]:

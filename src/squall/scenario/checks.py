@@ -20,6 +20,8 @@ from squall.scenario.data import (
     columns_of,
     is_made_value,
     other_placeholders,
+    steps_in,
+    variables_of,
     without_placeholders,
 )
 from squall.scenario.mistakes import Finding, Path, path_text, report
@@ -160,6 +162,8 @@ def sent(traffic: Traffic, exchange: ExchangeKind, *, whole: bool) -> Iterator[F
     if whole and exchange.runs_users:
         for name in sorted(traffic.model_fields_set - {"rate", "types", "during_ramp", "ping_interval"}):
             yield (name,), "has no use here: the users decide what they send, and when"
+        if "rate" in traffic.model_fields_set and any(steps_in(exchange)):
+            yield ("rate",), "has no use here: give a step `every`"
     elif whole and exchange.sends and not exchange.enveloped:
         for name in sorted({"payload", "format"} & traffic.model_fields_set):
             yield (name,), "has no use here: what is sent stands in exchange.send"
@@ -267,10 +271,19 @@ def templates(population: Population) -> Iterator[tuple[Path, set[str]]]:
     """Where a population has message templates or conditions with data, and their columns."""
     holders: list[tuple[Path, Any]] = [(("exchange",), population.exchange)]
     holders += [(("opening", index), step) for index, step in enumerate(population.opening)]
+    holders += steps_in(population.exchange, ("exchange",))
     for path, holder in holders:
         for name in TEMPLATED:
             named = columns_of(_plain(getattr(holder, name, None)))
             yield (*path, name), named - population.exchange.fills
+
+
+def opening(steps: Sequence[Any], exchange: ExchangeKind | None) -> Iterator[Finding]:
+    """An opening has only the data, and no values of the steps that follow it."""
+    for index, step in enumerate(steps):
+        used = columns_of([_plain(getattr(step, name, None)) for name in TEMPLATED])
+        for name in sorted(used & variables_of(exchange)):
+            yield (index,), f"{{{name}}} is a value of the steps; move this step to exchange.steps"
 
 
 def _plain(value: Any) -> Any:

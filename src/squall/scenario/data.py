@@ -236,13 +236,32 @@ number of the attempt, from 1.
 GENERATED_ONCE: Final = ("session", "now_ms")
 """Those that are known before there is a message."""
 
-WRITTEN_OUT: Final = ("send", "join")
-"""The templates of an exchange or of an opening's step: settings that are sent with data filled in."""
+WRITTEN_OUT: Final = ("send", "join", "variables")
+"""The templates of an exchange or of a step: settings that are sent with data filled in."""
 
 CONDITIONS: Final = ("correct", "foreign", "expect", "refuse", "joined", "refused")
 """Those that are lists of conditions; data are filled in there, too."""
 
 TEMPLATED: Final = WRITTEN_OUT + CONDITIONS
+
+
+def steps_in(holder: Any, at: tuple[str | int, ...] = ()) -> Iterator[tuple[tuple[str | int, ...], Any]]:
+    """All steps within an exchange, with their paths. It may be a model, or plain data that is not checked yet."""
+    for key in ("steps", "choose"):
+        steps = _setting(holder, key)
+        for index, step in enumerate(steps if isinstance(steps, (list, tuple)) else ()):
+            yield (*at, key, index), step
+            yield from steps_in(step, (*at, key, index))
+
+
+def variables_of(exchange: Any) -> frozenset[str]:
+    """The names that the steps of such an exchange declare or capture."""
+    named = [_setting(exchange, "variables"), *(_setting(step, "capture") for _, step in steps_in(exchange))]
+    return frozenset(name for each in named if isinstance(each, Mapping) for name in each)
+
+
+def _setting(holder: Any, key: str) -> Any:
+    return holder.get(key) if isinstance(holder, Mapping) else getattr(holder, key, None)
 
 
 def texts_of(template: Any) -> Iterator[str]:

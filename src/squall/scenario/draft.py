@@ -74,7 +74,7 @@ def as_mapping(setting: Setting, value: Any) -> Any:
         is_short = isinstance(value, (bool, str))
     else:
         is_number = isinstance(value, (int, float)) and not isinstance(value, bool)
-        is_short = isinstance(value, str) or (is_number and main in ("duration", "mean", "size"))
+        is_short = isinstance(value, str) or (is_number and main in ("duration", "mean", "min", "size"))
     if not (main and is_short):
         return value
     if main == "duration" and isinstance(value, str) and not any(map(str.isdigit, value)):

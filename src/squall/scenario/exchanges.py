@@ -26,6 +26,7 @@ from squall.scenario.exchange_base import (
     payload_in_words,
 )
 from squall.scenario.quantities import Count, Duration, Share
+from squall.scenario.steps import StepsExchange
 from squall.scenario.user_exchange import UserExchange
 from squall.units import format_duration
 
@@ -380,6 +381,7 @@ _Kinds = (
     | RoomExchange
     | RelayExchange
     | UserExchange
+    | StepsExchange
 )
 
 Exchange = Annotated[_Kinds, Field(discriminator="kind")]

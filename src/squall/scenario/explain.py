@@ -120,6 +120,8 @@ _THEIRS: Final = {
     "phases": "load.ramp_up",
     "spawn_rate": "load.connect_rate_max",
     "arrival_rate": "load.arrivals",
+    "steps": "exchange.steps",
+    "flow": "exchange.steps",
     "host": "target",
     "url": "target",
 }

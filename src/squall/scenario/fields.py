@@ -99,7 +99,8 @@ def settings(model: type[Model] = Scenario, at: tuple[str, ...] = ()) -> Iterato
         path = (*at, setting.name)
         yield replace(setting, path=path)
         for each in setting.models:
-            yield from settings(each, (*path, ITEM) if setting.many else path)
+            if each is not model:  # steps contain steps
+                yield from settings(each, (*path, ITEM) if setting.many else path)
 
 
 def find(path: Path) -> Setting | None:
@@ -131,9 +132,10 @@ def resolve(loc: Path, root: type[Model] = Scenario) -> tuple[Path, tuple[type[M
     path: list[str | int] = []
     owners: tuple[type[Model], ...] = ()
     inside: tuple[type[Model], ...] = (root,)
-    for part in loc:
-        if isinstance(part, str) and len(inside) > 1 and part in kinds(inside):
-            inside = (kinds(inside)[part],)
+    for part, following in pairwise((*loc, "")):
+        # `steps` is a kind, and a list of that kind.
+        if len(inside) > 1 and part in kinds(inside) and not isinstance(following, int):
+            inside = (kinds(inside)[str(part)],)
             continue
         path.append(part)
         if isinstance(part, str):

@@ -27,8 +27,10 @@ from squall.scenario.data import (
     is_made_value,
     other_placeholders,
     read_rows,
+    steps_in,
     texts_of,
     unfilled,
+    variables_of,
 )
 from squall.scenario.exchanges import EXCHANGES
 from squall.scenario.mistakes import Mistake, did_you_mean
@@ -220,6 +222,7 @@ def _templates(population: Any, path: SettingPath) -> Iterator[tuple[SettingPath
     holders: list[tuple[SettingPath, dict[str, Any]]] = [((*path, "exchange"), exchange)]
     for index, step in enumerate(opening if isinstance(opening, (list, tuple)) else ()):
         holders.append(((*path, "opening", index), _mapping(step)))
+    holders += [(at, _mapping(step)) for at, step in steps_in(exchange, (*path, "exchange"))]
     for at, holder in holders:
         for key in TEMPLATED:
             value: Any = holder.get(key)
@@ -238,6 +241,8 @@ def _uses_rows(written: str, population: Mapping[str, Any], rows: DataRows) -> b
 def _filled_by_exchange(population: Any) -> frozenset[str]:
     """The placeholders that the exchange of a population fills in itself."""
     kind = _mapping(population.get("exchange")).get("kind")
+    if kind == "steps":
+        return variables_of(population["exchange"])
     return EXCHANGES[kind].fills if kind in EXCHANGES else frozenset()
 
 

@@ -175,6 +175,12 @@ class Population(Model):
         """Whether its sessions send, or are users, which may."""
         return self.rate_hz > 0 or self.exchange.runs_users
 
+    @field_validator("opening")
+    @classmethod
+    def _uses_no_captures(cls, steps: tuple[OpeningStep, ...], info: ValidationInfo) -> Any:
+        report(checks.opening(steps, info.data.get("exchange")))
+        return steps
+
     @field_validator("headers")
     @classmethod
     def _can_be_filled(cls, headers: dict[str, SecretStr], info: ValidationInfo) -> dict[str, SecretStr]:

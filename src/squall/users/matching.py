@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from squall.protocols.reading import MISSING
+from squall.protocols.reading import MISSING, as_text
 
 __all__ = ["MISSING", "Match", "field", "matches"]
 
@@ -48,6 +48,13 @@ def matches(match: Match, message: Any, payload: bytes) -> bool:
     if isinstance(match, re.Pattern):
         return match.search(payload.decode(errors="replace")) is not None
     return bool(match(message))
+
+
+def part_matches(match: Match, part: Any) -> bool:
+    """Whether the data within a protocol's packet matches; its payload is its text or JSON."""
+    if not isinstance(match, (str, bytes, re.Pattern)):
+        return matches(match, part, b"")
+    return matches(match, part, part if isinstance(part, bytes) else as_text(part).encode())
 
 
 def _is_wanted(value: Any, wanted: Any) -> bool:

@@ -44,4 +44,4 @@ def test_flags_that_a_command_refuses_are_named() -> None:
 def test_every_exchange_is_named() -> None:
     row = next(line for line in reference_markdown().splitlines() if line.startswith("| `--exchange "))
     assert {*re.findall(r"\w+", row)} >= {*EXCHANGES}
-    assert row.endswith("; request needs a file | `echo` |")
+    assert row.endswith("; request, steps and user need a file | `echo` |")

@@ -12,7 +12,7 @@ from unit.protocols.talks import SEAT
 NEEDED = {"request": {"send": "{id}", "reply": {"field": "id"}}}
 
 
-@pytest.mark.parametrize("kind", EXCHANGES)
+@pytest.mark.parametrize("kind", [kind for kind, model in EXCHANGES.items() if not model.runs_users])
 def test_each_kind_has_a_talk_or_the_envelope(kind: str) -> None:
     exchange = EXCHANGES[kind].model_validate(NEEDED.get(kind, {}))
     made = handler_for(exchange, SEAT, RunContext())  # type: ignore[arg-type]  # one of the union

@@ -47,6 +47,8 @@ def test_the_facts_of_each_kind() -> None:
         "acked_push": (True, False, "client", None),
         "room": (True, False, "", None),
         "relay": (True, False, "", None),
+        "user": (True, False, "", None),
+        "steps": (True, False, "", None),
     }
 
 
