@@ -3,7 +3,7 @@
 - Split brain: a node acknowledged a write that started and ended while its side had no majority.
 - Lost write: fresh reads miss an acknowledged write until the end of the history, or no read ever returned it.
 - Stale read: any other fresh read that misses a write. A node that answered without a quorum, or has such a read, is known
-  to lag: its reads are no evidence that a write that nobody read is lost.
+  to lag: its reads are no evidence that a write that was never read is lost.
 - False health check: a node called itself healthy although it had been without a majority for a while.
 
 Verdicts are True, False, or None for unknown.
@@ -134,7 +134,7 @@ class _Check:
         self._examples: dict[str, Example] = {}
 
     def partition(self, partition: Partition, grace_ns: float) -> None:
-        """Look at what the nodes without a quorum answered."""
+        """Check what the nodes without a quorum answered."""
         result, nodes = self._result, partition.without_quorum
         end_ns = math.inf if partition.end_ns is None else partition.end_ns
         during = [each for each in self._history.operations if partition.start_ns < each.start_ns < end_ns]

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from squall.engine.session import Session
 
 _CALLS_A_ROUND: Final = 4
-"""Each call looks at a quarter of the sessions, so that none blocks the event loop for long."""
+"""Each call checks a quarter of the sessions, so that none blocks the event loop for long."""
 
 
 class SilenceWatch:
@@ -31,7 +31,7 @@ class SilenceWatch:
         self._pinged: dict[int, tuple[int, int]] = {}
         """By session: when it was pinged, and when something had last arrived by then."""
 
-    def look(self, sessions: Collection[Session], now_ns: int) -> None:
+    def check(self, sessions: Collection[Session], now_ns: int) -> None:
         """Ping quiet connections, and end those that did not answer. Call it ten times a second."""
         if not self._round:
             self._round = list(sessions)

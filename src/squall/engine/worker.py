@@ -57,7 +57,7 @@ class WorkerEndpoint(Protocol):
         """Send a message; never waits."""
 
 
-async def run_worker(end: WorkerEndpoint, clock: Clock, *, alone: bool = False) -> None:
+async def run_worker(channel: WorkerEndpoint, clock: Clock, *, alone: bool = False) -> None:
     """Work for a coordinator until it ends the worker, or ends itself. `alone`: this process runs nothing else.
 
     Raises:
@@ -69,21 +69,21 @@ async def run_worker(end: WorkerEndpoint, clock: Clock, *, alone: bool = False) 
         monotonic_ns=clock.monotonic_ns(),
         compiled=hasattr(Session, "__pyx_vtable__"),
     )
-    end.send(hello)
-    welcome = await end.receive()
+    channel.send(hello)
+    welcome = await channel.receive()
     if welcome is None:
         return
     if not isinstance(welcome, Welcome) or welcome.version != PROTOCOL_VERSION:
-        raise FleetError(f"a worker of protocol {PROTOCOL_VERSION} was greeted by {welcome!r:.40}")
-    await Worker(end, welcome, clock, alone=alone).run()
+        raise FleetError(f"a worker of protocol {PROTOCOL_VERSION} cannot accept {welcome!r:.40}")
+    await Worker(channel, welcome, clock, alone=alone).run()
 
 
 class Worker:
     """The state of one worker; see the module."""
 
-    def __init__(self, end: WorkerEndpoint, welcome: Welcome, clock: Clock, *, alone: bool) -> None:
+    def __init__(self, channel: WorkerEndpoint, welcome: Welcome, clock: Clock, *, alone: bool) -> None:
         scenario = from_bytes(welcome.scenario)
-        self._end = end
+        self._channel = channel
         self._clock = clock
         self._open_resources = OpenResources() if alone else None
         self._setup = WorkerSetup(scenario, welcome.worker, welcome.workers, welcome.run_number)
@@ -92,11 +92,11 @@ class Worker:
             welcome.worker, welcome.workers, self._setup.visits, scenario.stay_s
         )
         self._failure: BaseException | None = None
-        self._over = asyncio.Event()
+        self._finished = asyncio.Event()
         self._ending = False
         self._stopping = False
         self._has_user_failed = False
-        self._moved = asyncio.Event()
+        self._schedule_changed = asyncio.Event()
         self._reported = 0
         self._loop_lag_ns = 0
         self._ping_cursors: dict[int, float] = {}
@@ -105,11 +105,11 @@ class Worker:
 
     async def run(self) -> None:
         """Wait for the first phase, then run all tasks until the run is over."""
-        first = await self._end.receive()
+        first = await self._channel.receive()
         if first is None:
             return
         if not isinstance(first, Begin):
-            self._end.send(
+            self._channel.send(
                 Done(resources_left=0)
             )  # the end came before any phase: there is nothing to report
             return
@@ -124,8 +124,8 @@ class Worker:
             self._open_resources.begin(besides=self._connecting)
         try:
             for task in running:
-                task.add_done_callback(self._note_end)
-            await self._over.wait()
+                task.add_done_callback(self._on_task_done)
+            await self._finished.wait()
         finally:
             for task in running:
                 task.cancel()
@@ -137,20 +137,20 @@ class Worker:
         if self._failure is not None:
             raise self._failure
 
-    def _note_end(self, task: asyncio.Future[None]) -> None:
+    def _on_task_done(self, task: asyncio.Future[None]) -> None:
         if not task.cancelled() and task.exception() is not None:
             self._fail(task.exception())
 
     def _fail(self, error: BaseException | None) -> None:
         """The first error ends the worker."""
         self._failure = self._failure or error
-        self._over.set()
+        self._finished.set()
 
     def _stop_run(self, error: SquallError) -> None:
         """User code has failed: the coordinator stops the run, and what was measured is kept."""
         if not self._has_user_failed:
             self._has_user_failed = True
-            self._end.send(Failed(message=str(error), exit_code=error.exit_code))
+            self._channel.send(Failed(message=str(error), exit_code=error.exit_code))
 
     def _start_run(self, begin: Begin) -> None:
         self._start_ns = begin.start_monotonic_ns
@@ -174,7 +174,7 @@ class Worker:
         self._timer.arm(at_ns + self._start_ns)
 
     def _loop_exception(self, _loop: asyncio.AbstractEventLoop, context: dict[str, object]) -> None:
-        """What asyncio would log."""
+        """Fail the worker on programming errors that asyncio would only log."""
         error = context.get("exception")
         if self._setup.users.handles(error):
             return
@@ -188,10 +188,10 @@ class Worker:
 
     async def _listen(self) -> None:
         while True:
-            message = await self._end.receive()
+            message = await self._channel.receive()
             match message:
                 case None:
-                    self._over.set()
+                    self._finished.set()
                     return
                 case Begin():
                     self._begin_phase(message)
@@ -201,14 +201,14 @@ class Worker:
                     self._stop()
                 case End():
                     self._ending = True
-                    self._moved.set()
+                    self._schedule_changed.set()
                 case Welcome():
-                    raise FleetError("a worker was greeted twice")
+                    raise FleetError("a worker received a second Welcome")
 
     def _begin_phase(self, begin: Begin) -> None:
         order = begin.order
         if order.traffic is not None:
-            self._retune(from_bytes(order.traffic), order.phase.start_ns)
+            self._switch_traffic(from_bytes(order.traffic), order.phase.start_ns)
         self._counters.begin(order)
         self._setup.checks.begin(
             order.phase.id, order.phase.start_ns, order.check_interval_ns, order.spike_ns
@@ -217,16 +217,16 @@ class Worker:
             self._session_manager.plan_leave(number, at_ns)
         if order.hold_ns:
             self._faults.begin(order.phase.start_ns, order.hold_ns)
-        self._moved.set()
+        self._schedule_changed.set()
 
-    def _steer(self, turn: Steer) -> None:
-        """The rest of the present phase takes longer from a time on, or does not take place."""
-        for number in self._session_schedule.steer(turn):
+    def _steer(self, change: Steer) -> None:
+        """Slow down or cancel the rest of the current phase, from a given time."""
+        for number in self._session_schedule.steer(change):
             self._session_manager.plan_leave(number, self._now_ns())
-        self._moved.set()
+        self._schedule_changed.set()
 
-    def _retune(self, scenario: Scenario, from_ns: int) -> None:
-        """Nothing was sent so far; from a time on, sessions use the traffic of this scenario."""
+    def _switch_traffic(self, scenario: Scenario, from_ns: int) -> None:
+        """Use this scenario's traffic from `from_ns`. Only before the first message is sent."""
         self._setup.retune(scenario, self._session_manager)
         self._counters.retune(max_latencies_ns(scenario))
         self._session_manager.discard_closed()
@@ -241,7 +241,7 @@ class Worker:
         self._connecting.cancel()
         self._faults.stop()
         self._session_manager.stop()
-        self._moved.set()
+        self._schedule_changed.set()
 
     async def _follow_schedule(self) -> None:
         """Start and end sessions at the planned times; at the end drain all, report and finish."""
@@ -258,21 +258,23 @@ class Worker:
                 break
             next_ns = self._session_schedule.next_ns
             pause_s = None if next_ns is None else pause_until(next_ns - now)
-            self._moved.clear()
+            self._schedule_changed.clear()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(pause_s):
-                    await self._moved.wait()
-        await self._leave()
+                    await self._schedule_changed.wait()
+        await self._shut_down()
 
-    async def _leave(self) -> None:
+    async def _shut_down(self) -> None:
         for number in self._session_manager.remaining():
             self._session_manager.leave(number)
         await self._session_manager.emptied()
         self._connecting.cancel()
         left = 0 if self._open_resources is None else await self._open_resources.count()
         self._report(final=True)
-        self._end.send(Done(resources_left=None if left is None else max(self._session_manager.held, left)))
-        self._over.set()
+        self._channel.send(
+            Done(resources_left=None if left is None else max(self._session_manager.held, left))
+        )
+        self._finished.set()
 
     # --- timers ---
 
@@ -289,7 +291,7 @@ class Worker:
                 due = loop.time()
             self._ping()
             if self._silence is not None:
-                self._silence.look(self._session_manager.sessions.values(), self._now_ns())
+                self._silence.check(self._session_manager.sessions.values(), self._now_ns())
 
     def _ping(self) -> None:
         """Ping a share of the connections, so that each is pinged once an interval."""
@@ -324,7 +326,7 @@ class Worker:
         users = self._setup.users.counters.take(now)
         index = self._reported
         self._reported += 1
-        self._end.send(
+        self._channel.send(
             Report(
                 snapshot=Snapshot(
                     index=index,
@@ -384,9 +386,9 @@ def _resident_bytes() -> int:
         return 0
 
 
-_LOOKS: Final = 20
+_POLLS: Final = 20
 _PAUSE_S: Final = 0.05
-_TABLE: Final = "/dev/fd"
+_FD_DIRECTORY: Final = "/dev/fd"
 
 
 class OpenResources:
@@ -407,7 +409,7 @@ class OpenResources:
 
     async def count(self) -> int | None:
         """What is left once the number no longer falls; None where the system does not tell."""
-        for _ in range(_LOOKS):
+        for _ in range(_POLLS):
             descriptors = _descriptors()
             if descriptors is None or self._descriptors is None:
                 return None
@@ -421,6 +423,6 @@ class OpenResources:
 def _descriptors() -> int | None:
     """How many descriptors this process has open."""
     try:
-        return len(os.listdir(_TABLE))
+        return len(os.listdir(_FD_DIRECTORY))
     except OSError:
         return None

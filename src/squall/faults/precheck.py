@@ -21,12 +21,12 @@ def check_faults(scenario: Scenario, hold_s: float) -> None:
         PlanError: with all problems.
     """
     found = [*window_findings(scenario.faults, hold_s), *node_findings(scenario, hold_s)]
-    for place, fault in enumerate(scenario.faults):
+    for index, fault in enumerate(scenario.faults):
         if fault.needs_acks and not _acknowledges(scenario):
-            found.append(((place,), f"{fault.label}: no exchange of the scenario acknowledges anything"))
+            found.append(((index,), f"{fault.label}: no exchange of the scenario acknowledges anything"))
     if faults_of("proxy", scenario.faults):
         found += [
-            ((), f"{setting} cannot be had together with a fault proxy") for setting in _in_the_way(scenario)
+            ((), f"{setting} cannot be combined with a fault proxy") for setting in _in_the_way(scenario)
         ]
     if found:
         lines = (f"  - {path_text(('faults', *path))}: {message}" for path, message in found)
@@ -38,14 +38,14 @@ def check_faults(scenario: Scenario, hold_s: float) -> None:
 
 def faults_in_words(scenario: Scenario) -> list[str]:
     """One line for each fault, for the plan."""
-    found = [f"fault: {fault.label}{_struck(fault, scenario)}, {_when(fault)}" for fault in scenario.faults]
+    found = [f"fault: {fault.label}{_targets(fault, scenario)}, {_when(fault)}" for fault in scenario.faults]
     if faults_of("proxy", scenario.faults):
         many = proxies_for(scenario.level) * len(scenario.target.url)
         found.append(f"in front of the target: {many} fault prox{'y' if many == 1 else 'ies'}")
     return found
 
 
-def _struck(fault: RunFault, scenario: Scenario) -> str:
+def _targets(fault: RunFault, scenario: Scenario) -> str:
     """What it applies to, and how much of it."""
     if is_node_fault(fault):
         return nodes_in_words(fault, scenario)

@@ -58,7 +58,7 @@ _DETECTED: Final[dict[base.Observer, tuple[str, str]]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
+class CheckResult:
     """The first check with the expected answer: its begin and end, and the end of the last one with the other answer."""
 
     begun_ns: int
@@ -66,7 +66,7 @@ class Look:
     other_ns: int = 0
 
 
-def down_since(failed: Look, done_ns: int) -> int:
+def down_since(failed: CheckResult, done_ns: int) -> int:
     """When a node went down, from the first check that failed, and the end of the command that broke it.
 
     It was still up when the last check succeeded, and was down when the command or the failed check had ended. A command
@@ -261,8 +261,8 @@ class NodeFaults:
         from_s, until_s = window_s(fault, hold_s)
         window = from_ns + round(from_s * _NS), from_ns + round(until_s * _NS)
         for node in self._nodes[fault.label]:
-            doing = self._carry_out(_Target(fault, node, *window))
-            self._tasks.append(self._group.create_task(doing))
+            injection = self._carry_out(_Target(fault, node, *window))
+            self._tasks.append(self._group.create_task(injection))
 
     async def heal(self) -> None:
         """End all faults, and none begins any more: returns when each node is healed or given up. May be repeated."""
@@ -445,14 +445,14 @@ class NodeFaults:
 
     async def _seen(
         self, target: _Target, *, up: bool, until_ns: int, every_s: float = _POLL_S, after_end: bool = False
-    ) -> Look | None:
+    ) -> CheckResult | None:
         """The first check that says that the node is up, or down; None if none does in time."""
         other_ns = 0
         while self._has[target.check]:
             asked_ns = self._now_ns()
             found = await self._is_up(target)
             if found is up:
-                return Look(asked_ns, self._now_ns(), other_ns)
+                return CheckResult(asked_ns, self._now_ns(), other_ns)
             if found is not None:
                 other_ns = self._now_ns()
             next_ns = min(self._now_ns() + round(every_s * _NS), until_ns)

@@ -66,5 +66,5 @@ def test_what_closes_a_moment_later_is_not_left() -> None:
 
 
 def test_a_system_that_does_not_tell_is_not_measured(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(worker, "_TABLE", "/nowhere")
+    monkeypatch.setattr(worker, "_FD_DIRECTORY", "/nowhere")
     assert left(nothing) is None

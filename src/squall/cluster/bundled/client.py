@@ -1,4 +1,4 @@
-"""The bundled cluster for everybody else: start one, or find one that is up, and break it.
+"""The client of the bundled cluster: start a cluster or attach to a running one, and inject faults.
 
 async with started(ClusterSettings()) as cluster:       # ends with the block, and with this process
     connect_to(cluster.urls[0])
@@ -95,7 +95,7 @@ class BundledCluster:
         return next((means_up[event] for event in reversed(events) if event in means_up), True)
 
     async def status(self, *servers: str) -> tuple[ServerStatus, ...]:
-        """How these load balancers and nodes are, or all. Raises like `act`."""
+        """The status of these load balancers and nodes, or of all. Raises like `act`."""
         known = {each.name: each for each in (await _ask(self.name, Request(what="status"))).servers}
         if unknown := [name for name in servers if name not in known]:
             raise PlanError(f"there is no node {unknown[0]!r}", hint=f"there are {', '.join(known)}")
@@ -126,7 +126,7 @@ async def started(settings: ClusterSettings) -> AsyncIterator[BundledCluster]:
 
 
 async def start(settings: ClusterSettings) -> BundledCluster:
-    """Start a cluster that goes on without this process. Raises like `started`."""
+    """Start a cluster that outlives this process. Raises like `started`."""
     supervisor = _supervisor(settings)
     try:
         answer = await _start(supervisor)
@@ -139,7 +139,7 @@ async def start(settings: ClusterSettings) -> BundledCluster:
 
 
 def _healing(server: ServerStatus) -> Iterator[Action]:
-    """What brings a server back."""
+    """The actions that restore a server."""
     if server.state == "paused":
         yield "resume"
     elif server.state in ("stopped", "killed", "ended"):

@@ -143,10 +143,10 @@ def test_what_is_cleared_is_gone() -> None:
 def test_so_many_bytes_are_damaged_however_they_are_cut(share: float) -> None:
     whole = Corruptor(active(CorruptBytes(share=share)), about=5)
     parts = Corruptor(active(CorruptBytes(share=share)), about=5)
-    places = whole.places(50_000)
+    places = whole.offsets(50_000)
     cut, at = [], 0
     for size in (1, 2, 0, 997) * 200:
-        cut += [at + place for place in parts.places(size)]
+        cut += [at + place for place in parts.offsets(size)]
         at += size
     assert [place for place in cut if place < 50_000] == [place for place in places if place < at]
     assert len(places) == pytest.approx(50_000 * share, rel=0.2)
