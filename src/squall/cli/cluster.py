@@ -1,4 +1,4 @@
-"""`squall cluster`: start the bundled cluster, break it, look at it, end it.
+"""`squall cluster`: start the bundled cluster, inject faults, show its status, stop it.
 
 Like `app`, this module loads nothing heavy before a command runs.
 """
@@ -223,7 +223,7 @@ def kill(ctx: typer.Context, nodes: Nodes, name: Name = "default") -> None:
 
 @_command(_BREAK, "squall cluster stop ws-node-1")
 def stop(ctx: typer.Context, nodes: Nodes, name: Name = "default") -> None:
-    """Stop nodes in order (SIGTERM): they close their connections with 1001, at the drain rate."""
+    """Stop nodes gracefully (SIGTERM): they close their connections with 1001, at the drain rate."""
     _act(ctx, "stop", nodes, name)
 
 
@@ -247,7 +247,7 @@ def partition(ctx: typer.Context, nodes: Nodes, name: Name = "default") -> None:
 
 @_command(_BREAK, "squall cluster restart ws-node-1")
 def restart(ctx: typer.Context, nodes: Nodes, name: Name = "default") -> None:
-    """Stop nodes in order, and start them again."""
+    """Stop nodes gracefully, and start them again."""
     _act(ctx, "restart", nodes, name)
 
 

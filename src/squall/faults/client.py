@@ -32,14 +32,14 @@ class ClientFault(FaultKind):
     @classmethod
     def _has_none(cls, direction: str) -> str:
         if direction != "both":
-            raise ValueError("is of the proxy's faults; this one is of squall's own sessions")
+            raise ValueError("applies only to network faults; this is a client fault")
         return direction
 
 
 class PausingFault(ClientFault):
     """A session stops something for a while."""
 
-    pause: Duration = Field(10.0, gt=0, description="how long a session that is struck stops; seconds")
+    pause: Duration = Field(10.0, gt=0, description="how long an affected session pauses; seconds")
 
     @property
     def session_s(self) -> float:
@@ -112,17 +112,17 @@ def window_s(fault: FaultKind, hold_s: float) -> tuple[float, float]:
 def window_findings(faults: Iterable[FaultKind], hold_s: float) -> Iterator[Finding]:
     """Problems of faults whose window does not fit a hold of that length."""
     hold = f"the hold of {format_duration(hold_s)}"
-    for place, fault in enumerate(faults):
+    for index, fault in enumerate(faults):
         from_s, until_s = window_s(fault, hold_s)
         if is_whole_run(fault):
             continue
         if from_s >= hold_s:
             yield (
-                (place, "at"),
+                (index, "at"),
                 f"{fault.label} would begin {format_duration(from_s)} after the start of {hold}",
             )
         elif until_s > hold_s:
-            yield (place, "for"), f"{fault.label} would end {format_duration(until_s - hold_s)} after {hold}"
+            yield (index, "for"), f"{fault.label} would end {format_duration(until_s - hold_s)} after {hold}"
         elif fault.session_s > until_s - from_s:
             lasts, there = format_duration(fault.session_s), format_duration(until_s - from_s)
-            yield (place,), f"{fault.label} strikes a session for {lasts}, and its window has only {there}"
+            yield (index,), f"{fault.label} affects a session for {lasts}, and its window has only {there}"

@@ -46,19 +46,22 @@ class FaultKind(Model):
     needs_sending: ClassVar[bool] = False
     """It hits only sessions that send messages."""
 
-    name: str | None = Field(None, pattern=NAME, description="what it is called; by default as its kind")
+    name: str | None = Field(None, pattern=NAME, description="name of the fault; by default its kind")
     probability: Share = Field(
-        1.0, gt=0, le=1, description="share of the connections, messages or pings that it strikes"
+        1.0, gt=0, le=1, description="share of the connections, messages or pings that it affects"
     )
     direction: Literal["up", "down", "both"] = Field(
         "both", description="up: towards the service; down: towards the client"
     )
-    at: Duration = Field(0.0, description="how long after it is given it begins; seconds")
+    at: Duration = Field(0.0, description="delay before the fault starts; seconds")
     lasts: Duration | None = Field(
-        None, alias="for", gt=0, description="how long it goes on; by default until it is taken away; seconds"
+        None, alias="for", gt=0, description="duration; by default until the fault is removed; seconds"
     )
     seed: int | None = Field(
-        None, ge=0, lt=1 << 63, description="fixes its draws; by default from the proxy's seed and its name"
+        None,
+        ge=0,
+        lt=1 << 63,
+        description="seed for its random choices; by default from the proxy's seed and its name",
     )
 
     model_config = ConfigDict(frozen=True, extra="forbid", populate_by_name=True, hide_input_in_errors=True)
@@ -85,7 +88,9 @@ class Latency(FaultKind):
     is_slowing = True
     kind: Literal["latency"] = Field("latency", description="the fault's name")
     delay: Duration = Field(0.1, description="later by this; seconds")
-    jitter: Duration = Field(0.0, description="and by up to as much more or less; no byte overtakes; seconds")
+    jitter: Duration = Field(
+        0.0, description="maximum random deviation from the delay; bytes stay in order; seconds"
+    )
 
 
 class Bandwidth(FaultKind):
@@ -117,7 +122,7 @@ class EndingFault(FaultKind):
 
     ends_connections = True
     after: Duration = Field(
-        0.0, description="so long after the fault began, or the connection was upgraded; seconds"
+        0.0, description="time after the fault began, or the connection was upgraded; seconds"
     )
 
 
@@ -137,7 +142,7 @@ class ByteLimit(FaultKind):
     """The connection is closed once this many bytes have passed in a direction."""
 
     kind: Literal["byte_limit"] = Field("byte_limit", description="the fault's name")
-    bytes: Size = Field(ge=0, description="that pass, from when the fault meets the connection")
+    bytes: Size = Field(ge=0, description="bytes to let through once the fault applies to the connection")
 
 
 class SlowClose(FaultKind):
@@ -151,7 +156,7 @@ class CorruptBytes(FaultKind):
     """Single bits flip anywhere after the upgrade: in payloads, masks and headers of frames."""
 
     kind: Literal["corrupt_bytes"] = Field("corrupt_bytes", description="the fault's name")
-    share: Share = Field(0.0001, gt=0, le=1, description="of the bytes in which a bit flips")
+    share: Share = Field(0.0001, gt=0, le=1, description="share of the bytes in which a bit is flipped")
 
 
 class Drop(FaultKind):
@@ -183,7 +188,7 @@ class Reorder(FaultKind):
     kind: Literal["reorder"] = Field("reorder", description="the fault's name")
     by: Count = Field(1, ge=1, le=1000, description="messages that overtake it")
     hold_max: Duration = Field(
-        1.0, gt=0, description="longest that it waits for them; then it goes on; seconds"
+        1.0, gt=0, description="maximum wait for those messages before it is forwarded; seconds"
     )
 
 
@@ -213,7 +218,7 @@ class CloseFrame(FaultKind):
     @classmethod
     def _may_be_sent(cls, code: int) -> int:
         if code in _NOT_SENT_CODES or 1014 < code < 3000:
-            raise ValueError("is no code of a close frame: 1000 to 1003, 1007 to 1014, 3000 to 4999")
+            raise ValueError("is not a valid close code: 1000 to 1003, 1007 to 1014, 3000 to 4999")
         return code
 
 
@@ -257,10 +262,10 @@ def fault_settings(text: str) -> dict[str, Any]:
     """
     kind, *parts = text.strip().split(":")
     given: dict[str, Any] = {"kind": kind}
-    for place, part in enumerate(parts):
+    for index, part in enumerate(parts):
         key, equals, value = part.partition("=")
-        if not equals and place:
-            raise ScenarioError(f'fault "{kind}": {part!r} is no KEY=VALUE', hint=_FORM)
+        if not equals and index:
+            raise ScenarioError(f'fault "{kind}": {part!r} is not KEY=VALUE', hint=_FORM)
         key, value = (key.strip(), value.strip()) if equals else ("probability", part.strip())
         if key in given:
             raise ScenarioError(f'fault "{kind}": {key} is given twice', hint=_FORM)

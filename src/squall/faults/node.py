@@ -33,7 +33,7 @@ class FaultOfNodes(FaultKind):
         description="how long until they are healed; by default until the end of the hold; seconds",
     )
     seed: int | None = Field(
-        None, ge=0, lt=1 << 63, description="draws the nodes where they are not named; by default the run's"
+        None, ge=0, lt=1 << 63, description="seed for choosing nodes that are not named; by default the run's"
     )
     nodes: tuple[str, ...] = Field(
         ("one",), min_length=1, description="by name, or `one`, `minority`, `majority`, `all`"
@@ -54,7 +54,7 @@ class FaultOfNodes(FaultKind):
 
 
 class Stop(FaultOfNodes):
-    """Nodes end in order, and are started again."""
+    """Nodes shut down gracefully, and are started again."""
 
     kind: Literal["stop"] = Field("stop", description="the fault's name")
 
@@ -72,7 +72,7 @@ class Pause(FaultOfNodes):
 
 
 class Restart(FaultOfNodes):
-    """Nodes end in order and start again at once."""
+    """Nodes shut down gracefully and start again at once."""
 
     kind: Literal["restart"] = Field("restart", description="the fault's name")
 
@@ -119,5 +119,5 @@ def nodes_of(fault: NodeFault, cluster: Cluster, seed: int) -> tuple[str, ...]:
         return fault.nodes
     count = _SIZES[fault.nodes[0]](len(cluster.nodes))
     draws = derive(seed if fault.seed is None else fault.seed, f"nodes of {fault.label}")
-    drawn = sorted(range(len(cluster.nodes)), key=lambda place: word_draw(draws, 0, place))[:count]
-    return tuple(cluster.nodes[place] for place in sorted(drawn))
+    drawn = sorted(range(len(cluster.nodes)), key=lambda index: word_draw(draws, 0, index))[:count]
+    return tuple(cluster.nodes[index] for index in sorted(drawn))

@@ -166,7 +166,7 @@ def sent(traffic: Traffic, exchange: ExchangeKind, *, whole: bool) -> Iterator[F
             yield ("rate",), "has no use here: give a step `every`"
     elif whole and exchange.sends and not exchange.enveloped:
         for name in sorted({"payload", "format"} & traffic.model_fields_set):
-            yield (name,), "has no use here: what is sent stands in exchange.send"
+            yield (name,), "has no use here: exchange.send defines the message"
     if whole and exchange.sends and traffic.pattern == "sequential" and not exchange.answers_sender:
         yield ("pattern",), "waits for a reply to each message, and in this exchange the sender gets none"
 
@@ -247,7 +247,7 @@ def rates(traffic: Traffic) -> Iterator[Finding]:
         if each.rate is None:
             yield ("types", index, "rate"), "is missing: another type has one"
         elif "weight" in each.model_fields_set:
-            yield ("types", index, "weight"), "is given beside a rate; give one of them"
+            yield ("types", index, "weight"), "is given together with a rate; give one of them"
 
 
 def repeated_names(items: Any, *, default: str) -> Iterator[tuple[int, str]]:

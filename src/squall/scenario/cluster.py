@@ -126,7 +126,7 @@ class Cluster(Model):
         60.0,
         gt=0,
         le=3600,
-        description="longest that a command, a fault's effect and a node's return may take, each; seconds",
+        description="timeout for a command, for a fault to take effect, and for a node to recover; seconds",
     )
 
     @property
@@ -167,7 +167,7 @@ def _name_mistakes(names: Iterable[str], others: Iterable[str]) -> Iterator[Find
         if _NAME.fullmatch(name) is None:
             yield (
                 (index,),
-                "is no name of a node: use letters, digits and . _ @ : -, and start with a letter or digit",
+                "is not a valid node name: use letters, digits and . _ @ : -, and start with a letter or digit",
             )
         elif name in GROUPS:
             yield (index,), f"means some of the nodes in a fault ({', '.join(GROUPS)}): give it another name"

@@ -57,7 +57,9 @@ def canonical(tree: Mapping[str, Any], origins: Origins) -> tuple[dict[str, Any]
     short = {key: top.pop(key) for key in TOP_OF_SINGLE if key in top}
     mistakes = []
     if short and "populations" in top:
-        mistakes = [Mistake((key,), "stands beside populations; put it into each of them") for key in short]
+        mistakes = [
+            Mistake((key,), "cannot be combined with populations; put it into each of them") for key in short
+        ]
     elif short:
         top["populations"] = [short]
         for key in short:

@@ -37,13 +37,13 @@ class Condition(Model):
     """A condition on a message: one of its fields, or all of its text, compared with one value."""
 
     field: str | None = Field(None, pattern=FIELD)
-    """of its JSON, as in `data.user.0.name`; by default all of its text"""
+    """path of a JSON field, as in `data.user.0.name`; by default the whole text"""
     equals: str | int | float | bool | None = None
-    """it is this; {column} is filled in from the data"""
+    """the expected value; {column} is filled in from the data"""
     matches: str | None = None
-    """a regular expression that is found in it, as text; {column} is filled in"""
+    """a regular expression to search for in the value; {column} is filled in"""
     exists: bool | None = None
-    """it is there, or it is not"""
+    """whether the field must be present or absent"""
 
     @field_validator("matches")
     @classmethod
@@ -66,9 +66,9 @@ class OpeningStep(Model):
     send: Template | None = Field(None, repr=False)
     """text, or a mapping that is sent as JSON; kept secret"""
     expect: tuple[Condition, ...] = ()
-    """the answer is the first message that meets all of these; without, none is waited for"""
+    """the answer is the first message that meets all of these; if empty, the step does not wait"""
     refuse: tuple[Condition, ...] = ()
-    """a message that meets one of these ends the connection: the service says no"""
+    """a message that meets one of these is a refusal, and ends the connection"""
     timeout: Duration = Field(10.0, gt=0)
     """for the answer; seconds"""
 

@@ -66,9 +66,9 @@ class TimeStamp(Model):
     """Where a message has its send time, by the sender's clock."""
 
     field: str = Field(pattern=FIELD)
-    """of its JSON, as in `data.time`: a number, or text that is one"""
+    """path of a JSON field, as in `data.time`; a number or a numeric string"""
     unit: Literal["s", "ms", "us", "ns"] = "ms"
-    """what the number counts, since 1970 (UTC)"""
+    """unit of the Unix time stamp"""
 
 
 class PushExchange(ExchangeKind):
@@ -76,11 +76,11 @@ class PushExchange(ExchangeKind):
 
     kind: Literal["push"] = "push"
     sequence: str | None = Field(None, pattern=FIELD)
-    """field of a message's JSON that counts up by one: gaps, duplicates and order go by it"""
+    """JSON field with a sequence number, used to detect gaps, duplicates and reordering"""
     key: str | None = Field(None, pattern=FIELD)
     """field that says which sequence it is, where one connection has several"""
     stamp: TimeStamp | None = None
-    """where a message says when it was sent: its delay"""
+    """the send time stamp of a message, used to measure its delay"""
     foreign: tuple[Condition, ...] = ()
     """messages that meet one of these are not counted: heartbeats, notices"""
 
@@ -136,9 +136,9 @@ class RequestExchange(ExchangeKind):
     send: Template = Field(repr=False)
     """text, or a mapping that is sent as JSON, with {id} or {seq} in it and {column}s of the data; kept secret"""
     reply: ReplyKey
-    """how a reply says which request it answers"""
+    """how a reply is matched to its request"""
     correct: tuple[Condition, ...] = ()
-    """what a reply must meet, all of it; a wrong one delivers nothing: wrong_replies"""
+    """conditions that a reply must all meet; otherwise it counts in wrong_replies, not as delivered"""
     check: str | None = Field(None, pattern=USER_FUNCTION)
     """a function of yours, `module:function` or `file.py:function`: called with reply and request, says whether the reply
     is correct
@@ -146,7 +146,7 @@ class RequestExchange(ExchangeKind):
     in_order: bool = False
     """replies come in the order of the requests: judge reordering"""
     foreign: tuple[Condition, ...] = ()
-    """messages that meet one of these are no replies: what others say, notices"""
+    """messages that meet one of these are not replies, such as broadcasts and notices"""
 
     evidence: ClassVar[str] = "reply"
 
@@ -182,13 +182,13 @@ class RetryBackoff(Model):
     """The pause before a message is sent again: full jitter over first · factor^n, at most `max`."""
 
     first: Duration = Field(0.5, ge=0, le=600)
-    """the longest pause before the first retry; seconds"""
+    """back-off before the first retry; seconds"""
     factor: float = Field(2.0, ge=1, le=100, allow_inf_nan=False)
-    """by what it grows from one retry to the next"""
+    """multiplier of the back-off for each further retry"""
     max: Duration = Field(5.0, ge=0, le=600)
-    """what no pause is longer than; seconds"""
+    """maximum back-off; seconds"""
     jitter: Literal["full", "none"] = "full"
-    """each pause is drawn evenly between nothing and that, by the seed; or is all of it"""
+    """wait a random (seeded) time between 0 and the back-off, or the whole back-off"""
 
     def pauses_s(self, retries: int) -> tuple[float, ...]:
         """The longest pause before each retry, in seconds."""
@@ -201,7 +201,7 @@ class Retrying(ExchangeKind):
     timeout: Duration = Field(5.0, gt=0, le=600)
     """how long an attempt waits for its acknowledgement, from its intended send; seconds"""
     retries: int = Field(3, ge=0, le=14)
-    """how often a message is sent again at most"""
+    """maximum retries per message"""
     backoff: RetryBackoff = RetryBackoff()
     """the pause between a time-out and the retry"""
 
@@ -229,13 +229,13 @@ class AckExchange(Retrying):
     and {column}s of the data; kept secret
     """
     ack: ReplyKey | None = None
-    """with `send`: how an acknowledgement says which message it means"""
+    """with `send`: how an acknowledgement is matched to its message"""
     attempt: str | None = Field(None, pattern=FIELD)
     """with `send`: field of an acknowledgement's JSON that repeats {attempt}; without, one that comes after a retry is not
     timed from it
     """
     foreign: tuple[Condition, ...] = ()
-    """with `send`: messages that meet one of these are no acknowledgements: notices"""
+    """with `send`: messages that meet one of these are not acknowledgements, such as notices"""
 
     acknowledged_by: ClassVar[Literal["", "service", "client"]] = "service"
 
@@ -286,9 +286,9 @@ class AckedPushExchange(Retrying):
 
     kind: Literal["acked_push"] = "acked_push"
     acknowledges: bool = True
-    """acknowledge what comes; false shows what the service does then"""
+    """acknowledge pushed messages; false tests how the service handles missing acknowledgements"""
     deduplicates: bool = True
-    """further copies of a message are dropped, as a retry may bring one; false counts them"""
+    """drop duplicates, which retries can cause; false counts them"""
 
     enveloped: ClassVar[bool] = True
     evidence: ClassVar[str] = "receiver"
@@ -308,7 +308,7 @@ class SharedExchange(ExchangeKind):
     joined: tuple[Condition, ...] = (Condition(field="joined", equals="{room}"),)
     """the answer is the first message that meets all of these; without, none is waited for"""
     refused: tuple[Condition, ...] = (Condition(field="refused", exists=True),)
-    """a message that meets one of these ends the connection: the service does not let it in"""
+    """a message that meets one of these is a refusal to join, and ends the connection"""
     timeout: Duration = Field(10.0, gt=0)
     """for the answer; seconds"""
 

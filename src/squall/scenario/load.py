@@ -37,7 +37,7 @@ class LinearRamp(RampShape):
 
     kind: Literal["linear"] = "linear"
     start: Count = 0
-    """connections at its beginning; those of the phase before, if that left any"""
+    """initial connections; ignored if the previous phase left any"""
     duration: Duration = 30.0
     """how long it takes; seconds"""
 
@@ -47,7 +47,7 @@ class ExponentialRamp(RampShape):
 
     kind: Literal["exponential"] = "exponential"
     start: Count = Field(checks.EXPONENTIAL_START, ge=1)
-    """connections at its beginning; by default no more than it is to lead to"""
+    """initial connections; the default is capped at the ramp's target"""
     duration: Duration | None = Field(None, gt=0)
     """how long it takes; seconds; 30 s where double_every is not given either"""
     double_every: Duration | None = Field(None, gt=0)
@@ -94,9 +94,9 @@ class AdaptiveRamp(RampShape):
 
     kind: Literal["adaptive"] = "adaptive"
     shape: Literal["exponential", "linear"] = "exponential"
-    """the shape that is planned, and kept as long as nothing is slow"""
+    """the planned shape, followed until a condition is met"""
     start: Count | None = None
-    """connections at its beginning; exponential: 10 by default, linear: none"""
+    """initial connections; exponential: 10 by default, linear: none"""
     duration: Duration | None = Field(None, gt=0)
     """how long it is planned to take; seconds; 30 s where no double_every is given"""
     double_every: Duration | None = Field(None, gt=0)
@@ -104,9 +104,9 @@ class AdaptiveRamp(RampShape):
     interval: Duration = Field(5.0, ge=1)
     """how often the conditions are judged; seconds"""
     slow_when: tuple[str, ...] = ("average_latency>100",)
-    """conditions on an interval, any of which halves growth"""
+    """halve the growth rate if any of these conditions is met in an interval"""
     stop_when: tuple[str, ...] = ("error_rate>0.02", "average_latency>150")
-    """conditions on an interval, any of which freezes the level"""
+    """stop adding connections if any of these conditions is met in an interval"""
     longest: Duration | None = Field(None, gt=0)
     """the level is frozen after this; seconds; four times as long as planned by default"""
 
@@ -114,13 +114,11 @@ class AdaptiveRamp(RampShape):
     def _can_be(self) -> Self:
         mistakes: list[Finding] = []
         if self.shape == "linear" and self.double_every is not None:
-            mistakes.append((("double_every",), "is of the exponential shape; this one is linear"))
+            mistakes.append((("double_every",), "applies only to the exponential shape; this one is linear"))
         if self.shape == "exponential" and self.start == 0:
-            mistakes.append(
-                (("start",), "doubling nothing stays nothing; an exponential ramp starts at 1 or more")
-            )
+            mistakes.append((("start",), "an exponential ramp must start at 1 or more"))
         if not self.slow_when and not self.stop_when:
-            mistakes.append((("stop_when",), "without any condition nothing is adaptive"))
+            mistakes.append((("stop_when",), "an adaptive ramp needs at least one condition"))
         report(mistakes)
         return self
 
@@ -157,19 +155,19 @@ class Reconnect(Model):
     main: ClassVar[str] = "after_drop"
 
     after_drop: bool = False
-    """connect again after a drop, and after a failed connect whenever it was; else only after one that failed in the ramp
-    up; for users it is on unless it is set
+    """reconnect after every drop and failed connect; otherwise only failed connects of the ramp up are retried;
+    for users it is on unless it is set
     """
     backoff: Duration = Field(0.5, gt=0)
-    """the longest first pause; it doubles with each try that fails; seconds"""
+    """initial back-off; it doubles with each failed attempt; seconds"""
     backoff_max: Duration = Field(5.0, validate_default=True)
-    """the longest pause, after doublings; seconds"""
+    """maximum back-off; seconds"""
     jitter: Literal["full", "none"] = "full"
-    """full: each pause is drawn between nothing and its longest; none: it is its longest"""
+    """full: wait a random time between 0 and the back-off; none: wait the whole back-off"""
     attempts_max: Count | None = Field(None, ge=1)
-    """tries in a row after which a session gives up; by default it never does"""
+    """consecutive attempts after which a session gives up; by default it never does"""
     rate_max: Rate | None = Field(None, gt=0)
-    """caps such tries; per second, over all workers"""
+    """maximum reconnect attempts; per second, over all workers"""
     silence: Duration | None = Field(None, ge=0.2)
     """drop a connection on which nothing arrives for so long; it is pinged after half of that; by default 2 s in a run that
     breaks nodes, else it is kept; seconds
@@ -195,19 +193,19 @@ class Load(Model):
     arrivals: Rate | None = Field(None, gt=0)
     """new sessions per second at the full level, in all; the connections follow from their length"""
     ramp_up: RampUp = Field(ExponentialRamp(), validate_default=True)
-    """the way from none to all connections"""
+    """the ramp from zero to all connections"""
     hold: Duration = 30.0
     """how long the full level is held; seconds"""
     end_on_recovery: bool = False
     """end the hold early, once service is back after the last fault of nodes"""
     ramp_down: Ramp = LinearRamp(duration=5.0)
-    """the way from all connections to none"""
+    """the ramp from all connections to zero"""
     connect_rate_max: Rate | None = Field(None, gt=0)
-    """caps every shape; connections per second, in all"""
+    """maximum new connections per second over all workers, for any ramp shape"""
     connects_in_flight_max: Count = Field(64, ge=1)
-    """handshakes under way at once, per worker"""
+    """maximum concurrent handshakes per worker"""
     reconnect: Reconnect = Reconnect()
-    """when and how connecting is tried again"""
+    """the reconnect policy"""
     keep_trying: bool = False
     """try failed connects again as long as the run lasts, as for a service that is still starting; else a run whose first
     connects all fail for a lasting reason ends at once
@@ -222,9 +220,7 @@ class Load(Model):
     def _leads_to_all(cls, ramp: Any, info: ValidationInfo) -> Any:
         connections = info.data.get("connections")
         if info.data.get("arrivals") is not None and isinstance(ramp, SequenceRamp | AdaptiveRamp):
-            raise ValueError(
-                "goes through levels that load.arrivals cannot follow; take a shape of one piece"
-            )
+            raise ValueError("goes through levels that load.arrivals cannot follow; use a single shape")
         if connections is None or info.data.get("arrivals") is not None:
             return ramp
         fitted = _with_fitting_start(ramp, connections)
@@ -276,9 +272,9 @@ class Sessions(Model):
     """Sessions that come and go by themselves while the level is held."""
 
     length: SessionLength | None = None
-    """how long a visit is; by default a session stays as long as the level has it"""
+    """how long a visit is; by default a session stays until the ramp down removes it"""
     think_time: ThinkTime = Field(ThinkTime(), validate_default=True)
-    """how long a session is away until it comes again, under the same stream"""
+    """pause before a session returns; it keeps its stream"""
 
     @field_validator("think_time")
     @classmethod

@@ -121,7 +121,7 @@ class Tls(Model):
     ca_file: str | None = None
     """certificates to trust (PEM), instead of the system's"""
     cert_file: str | None = None
-    """our certificate (PEM), where the service asks for one"""
+    """client certificate (PEM), for mutual TLS"""
     key_file: str | None = None
     """its key (PEM), where it is not in cert_file"""
     key_passphrase_file: str | None = None
@@ -129,7 +129,7 @@ class Tls(Model):
     key_passphrase_env: str | None = Field(None, min_length=1)
     """the environment variable that has the passphrase of the key"""
     server_name: str | None = Field(None, min_length=1)
-    """the name to ask for and to check, instead of the URL's"""
+    """host name for SNI and certificate verification, instead of the URL's"""
     verify: bool = True
     """false accepts any certificate; squall says so in every report"""
 
@@ -160,17 +160,17 @@ class Target(Model):
     subprotocols: Annotated[tuple[str, ...], checked(checks.subprotocols)] = ()
     """offered with each upgrade, in order of preference"""
     tls: Tls = Tls()
-    """how `wss://` targets are trusted, and how we show who we are"""
+    """certificate verification and client certificates for `wss://` targets"""
     connect_timeout: Duration = Field(10.0, gt=0)
-    """for the look-up of the name, the TCP connect (to each of its addresses) and the TLS handshake, each; seconds"""
+    """timeout for each of DNS lookup, TCP connect (per address) and TLS handshake; seconds"""
     handshake_timeout: Duration = Field(10.0, gt=0)
-    """for the answer to the upgrade request; seconds"""
+    """timeout for the response to the upgrade request; seconds"""
     close_timeout: Duration = Field(5.0, gt=0)
-    """for the peer's answer to our close frame; seconds"""
+    """timeout for the closing handshake; seconds"""
     source_addresses: Annotated[tuple[str, ...], checked(checks.source_addresses)] = ()
     """local IP addresses to connect from, in turn"""
     node_header: str | None = "x-squall-node"
-    """header of the upgrade's answer that names the node behind the entry point"""
+    """header of the upgrade response that names the node behind the entry point"""
 
     @field_validator("tls")
     @classmethod
@@ -197,11 +197,11 @@ class Tracking(Model):
     checksums: bool = True
     """whether each body is as it was sent, by its checksum"""
     sequence_numbers: bool = True
-    """order: what came behind a successor, how long that holds others back, gaps"""
+    """track reordered messages, the delay they cause, and gaps"""
     timestamps: bool = True
-    """whether the times in the envelopes go back, or lie after the arrival"""
+    """check for time stamps that go backwards or are later than the arrival"""
     confirmations: bool = True
-    """confirmations: replies and acknowledgements, how many; of acknowledgements after how long, with what retries"""
+    """count replies and acknowledgements; track acknowledgement times and retries"""
     causality: bool = True
     """whether a message is seen before the one that it answers"""
 
@@ -210,7 +210,7 @@ class Delivery(Model):
     """The delivery semantics that are checked, and how long to wait before a message counts as lost."""
 
     promise: Literal["at-most-once", "at-least-once", "exactly-once"] = "exactly-once"
-    """what the service promises: which outcomes and events are violations; where it is given, it is judged by itself"""
+    """delivery semantics of the service, which define the violations; if set, it gets its own line in the verdict"""
     drain_timeout: Duration = Field(10.0, gt=0, le=3600)
     """longest wait for what is outstanding after a session's last send, or the whole retry schedule of its exchange if
     that is longer; seconds
@@ -218,7 +218,7 @@ class Delivery(Model):
     foreign: Literal["count", "ignore"] = "count"
     """messages without an envelope: unexpected, or declared and not counted"""
     tracking: Tracking = Tracking()
-    """what is kept account of beside delivery itself"""
+    """what is tracked in addition to delivery"""
     integrity: bool = True
     """judge integrity; false where thresholds of your own replace it"""
 
@@ -232,15 +232,15 @@ class Threshold(Model):
     """A bound on a metric in k6's syntax: `ws_response_time{phase:hold}` → `p(95)<200`."""
 
     metric: str = Field(min_length=1)
-    """a metric's name, with tags in braces where wanted"""
+    """a metric's name, with optional tags in braces"""
     threshold: str = Field(min_length=1)
     """the bound, in the metric's own unit: `p(95)<200`, `rate<0.01`"""
     abort_on_fail: bool = Field(False, alias="abortOnFail")
     """end the run as soon as it is crossed"""
     delay_abort_eval: Duration = Field(0.0, alias="delayAbortEval")
-    """not before this much of the run has passed; seconds"""
+    """do not abort before this much of the run has passed; seconds"""
     required: bool = True
-    """false: it is judged and shown, and leaves the outcome alone"""
+    """false: it is evaluated and shown, but does not affect the verdict"""
 
     @model_validator(mode="before")
     @classmethod
@@ -256,9 +256,9 @@ class Engine(Model):
     """The load generator itself."""
 
     workers: Count | None = Field(None, ge=1, le=1024)
-    """processes; by default what the plan and the cores ask for"""
+    """worker processes; by default chosen from the load and the number of cores"""
     pacing_window: Duration = Field(0.001, ge=0.0001, le=0.1)
-    """the pacer wakes at most once in it and sends all that is due; seconds"""
+    """messages that are due within this window are sent together; seconds"""
     send_buffer_max: Size = Field(1 << 20, ge=1)
     """unsent bytes of a connection past which it is blocked"""
     send_buffer_age_max: Duration = Field(5.0, gt=0)
@@ -266,14 +266,13 @@ class Engine(Model):
     send_buffer_total_max: Size = Field(1 << 30, validate_default=True)
     """unsent bytes over all workers"""
     blocked_max: Count = Field(100, ge=1)
-    """messages a blocked connection holds before they are not sent"""
+    """messages queued on a blocked connection; further ones count as not sent"""
     receive_message_max: Size = Field(16 << 20, ge=125)
     """largest message that is read; bytes"""
     on_worker_loss: Literal["continue", "stop"] = "continue"
     """when a worker dies: the others finish the plan, or the run ends"""
     keep_awake: bool = True
-    """keep this machine's processors from sleeping while the run lasts, where the system lets us: one that sleeps wakes
-    late
+    """keep the CPUs out of deep idle states during the run, if permitted; waking from them delays sends
     """
 
     @field_validator("send_buffer_total_max")
@@ -320,9 +319,9 @@ class Scenario(Model):
     """One run."""
 
     name: str = Field("run", pattern=RUN_NAME)
-    """what the run is called in reports"""
+    """name of the run in reports"""
     seed: int = Field(1, ge=0, lt=1 << 63)
-    """fixes every random choice of the run"""
+    """seed for all random choices of the run"""
     target: Target
     """the service under test; a URL alone may be given as text"""
     load: Load = Load()
@@ -330,23 +329,23 @@ class Scenario(Model):
     populations: tuple[Population, ...] = Field(
         (Population(),), min_length=1, max_length=100, validate_default=True
     )
-    """groups of sessions that behave alike; the settings of a single one may stand at the top"""
+    """groups of sessions that behave alike; the settings of a single one may be given at the top level"""
     delivery: Delivery = Field(Delivery(), validate_default=True)
-    """the promise that is checked, and the wait before judging"""
+    """the delivery semantics to check, and how long to wait for outstanding messages"""
     cluster: Cluster | None = None
     """the nodes of the service, for faults that break them"""
     faults: tuple[RunFault, ...] = Field((), max_length=FAULTS_MAX)
-    """what is done to the connections, by a proxy or the sessions, and to the nodes"""
+    """network, client and node faults to inject"""
     thresholds: tuple[Threshold, ...] = ()
     """in a file: a mapping metric → bound, or list of bounds"""
     monitoring: Monitoring = Monitoring()
     """the alerts"""
     stability: Stability = Stability()
-    """the checks of a held level"""
+    """periodic stability checks during the hold"""
     threshold_sets: tuple[Literal["readiness", "delivery"], ...] = ()
     """named sets of bounds to add"""
     watch: Watch = Watch()
-    """what is watched beside the connections"""
+    """resource monitoring of the target"""
     engine: Engine = Field(Engine(), validate_default=True)
     """the load generator itself"""
     outputs: Outputs = Outputs()
@@ -419,7 +418,7 @@ class Scenario(Model):
         report(
             (
                 ("drain_timeout",),
-                f"is not above max_latency of {one.name}'s type {each.name}: late would be lost",
+                f"is not above max_latency of {one.name}'s type {each.name}: late messages would count as lost",
             )
             for one in info.data.get("populations", ())
             for each in one.traffic.types

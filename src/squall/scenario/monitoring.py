@@ -47,11 +47,11 @@ class WatchedSource(Model):
     """The target, or one of its nodes, watched in exactly one of the four ways."""
 
     name: str | None = Field(None, pattern=NAME)
-    """what it is called; by default `target`"""
+    """name of the source; by default `target`"""
     pid: int | None = Field(None, ge=1)
     """a process of this machine, its children included"""
     port: int | None = Field(None, ge=1, le=65535)
-    """whoever listens on this port of this machine, children included"""
+    """the process that listens on this port of this machine, children included"""
     prometheus: PublicUrl | None = None
     """a page in Prometheus' text format, by its http:// or https:// URL"""
     headers: Headers = Field(default_factory=dict)
@@ -86,9 +86,9 @@ class Watch(Model):
     """Monitoring of resources. The generator and the host are always watched."""
 
     interval: Duration = Field(5.0, ge=0.1, le=3600)
-    """one look at each source in it, and one at each phase's end; seconds"""
+    """time between samples; each source is also sampled at the end of each phase; seconds"""
     timeout: Duration = Field(2.0, gt=0, le=60)
-    """longest that one look may take before it counts as failed; seconds"""
+    """timeout for one sample; seconds"""
     target: tuple[WatchedSource, ...] = Field((), max_length=32)
     """the sources; several for the nodes of a cluster. None: not measured"""
 
@@ -135,7 +135,7 @@ class AlertBounds(Model):
     memory_usage: Share | None = Field(0.85, gt=0, le=1)
     """the target's resident memory, as a share of what it may use"""
     cpu_usage: Share | None = Field(0.80, gt=0, le=1)
-    """the target's processor time, as a share of the cores it may use"""
+    """the target's CPU time, as a share of the cores it may use"""
     connection_drop_rate: Share | None = Field(0.01, ge=0, le=1)
     """drops of an interval, as a share of the connections there were in it"""
 
@@ -144,7 +144,7 @@ class Monitoring(Model):
     """Alerts: raised and cleared during a run. They are shown and recorded, and are not part of the verdict."""
 
     interval: Duration = Field(5.0, ge=1, le=3600)
-    """how often the figures are held against their bounds; seconds"""
+    """how often the alerts are evaluated; seconds"""
     alerts: AlertBounds = AlertBounds()
     """the bounds of the alerts"""
 
@@ -153,7 +153,7 @@ class Tolerances(Model):
     """The tolerances of a stability check; above one of them the check fails."""
 
     connection_drops: Share = Field(0.005, ge=0, le=1)
-    """drops in it, as a share of the connections held at its start"""
+    """drops during one check, as a share of the connections held at its start"""
     latency_spikes: Share = Field(0.02, ge=0, le=1)
     """share of those connections with a response above `spike`"""
     message_delivery_failures: Share = Field(0.001, ge=0, le=1)
@@ -164,11 +164,11 @@ class Stability(Model):
     """The checks of a held level; the threshold set `readiness` requires that none fails."""
 
     check_interval: Duration = Field(30.0, ge=1, le=3600)
-    """one check covers this much; seconds"""
+    """time covered by one check; seconds"""
     spike: Duration = Field(0.5, gt=0)
-    """a response above this makes its connection one that spiked; seconds"""
+    """a response time above this counts as a latency spike of its connection; seconds"""
     tolerances: Tolerances = Tolerances()
-    """what a check lets pass"""
+    """the limits of each check"""
 
 
 _NUMBER: Final = re.compile(r"[0-9]+(?:\.[0-9]+)?(?:[eE][-+]?[0-9]+)?")
@@ -231,7 +231,9 @@ def _term(text: str) -> Series | float:
     rate = _RATE.fullmatch(text)
     match = _SERIES.fullmatch(rate[1].strip() if rate else text)
     if match is None:
-        raise ValueError('is no series; write name, name{label="value"} or rate(name), and * or / a number')
+        raise ValueError(
+            'is not a series; write name, name{label="value"} or rate(name), and * or / a number'
+        )
     return Series(match[1], frozenset(_labels(match[2] or "")), rate=rate is not None)
 
 

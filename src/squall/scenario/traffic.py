@@ -30,17 +30,17 @@ class MessageType(Model):
     main: ClassVar[str] = "name"
 
     name: str = Field("message", pattern=NAME)
-    """its name, the tag `type` of its figures"""
+    """name; the `type` tag of its metrics"""
     weight: float = Field(1.0, gt=0, allow_inf_nan=False)
-    """its share of the messages, to the others'"""
+    """relative share of the messages"""
     max_latency: Duration | None = Field(None, gt=0)
-    """a message delivered after this is late; seconds; by default none is"""
+    """a message delivered after this is late; seconds; no limit by default"""
     priority: Literal["high", "medium", "normal", "low"] | None = None
-    """stands in the envelope, for a service that answers by it; squall sends by none"""
+    """written into the envelope for the service to use; does not change the order of sending"""
     guarantee: Share | None = Field(None, ge=0, le=1)
-    """more than this share is to be delivered (1: every message), and the run is judged by it"""
+    """the run fails unless more than this share is delivered (1: every message)"""
     rate: Rate | None = Field(None, gt=0)
-    """messages per second and connection on average, instead of a weight; of all types or none"""
+    """messages per second and connection on average, instead of a weight; set it for all types or for none"""
 
 
 class Payload(Model):
@@ -51,7 +51,7 @@ class Payload(Model):
     size: Size = 128
     """the whole WebSocket message with its envelope; bytes"""
     weight: float = Field(1.0, gt=0, allow_inf_nan=False)
-    """its share of the messages, to the others'"""
+    """relative share of the messages"""
 
 
 class Traffic(Model):
@@ -60,7 +60,7 @@ class Traffic(Model):
     rate: Rate = 1.0
     """messages per second and connection"""
     arrival: Literal["uniform", "poisson"] = "uniform"
-    """due times: evenly spread, or those of a Poisson process"""
+    """spacing of the messages: even, or a Poisson process"""
     format: Literal["binary", "text"] = "binary"
     """the WebSocket messages' opcode"""
     payload: tuple[Payload, ...] = Field((Payload(),), min_length=1)
@@ -68,19 +68,19 @@ class Traffic(Model):
     types: tuple[MessageType, ...] = Field((MessageType(),), min_length=1, max_length=250)
     """message types, drawn by weight"""
     messages_per_session: Count | None = Field(None, ge=1)
-    """messages in all that a session sends; then types are exact quotas"""
+    """total messages per session; the weights of the types then become exact quotas"""
     during_ramp: bool = True
     """send as soon as connected, not only from the hold on"""
     ping_interval: Duration | None = Field(None, ge=0)
-    """time between pings on each connection; seconds; 0: no pings, as browsers; 5 s for an idle exchange"""
+    """time between pings on each connection; seconds; 0: no pings, like a browser; 5 s for an idle exchange"""
     pattern: Literal["steady", "sequential", "burst"] = "steady"
-    """steady: by rate; sequential: the next on the reply to the last; burst: several at once"""
+    """steady: at the given rate; sequential: each message waits for the previous reply; burst: several at once"""
     burst_size: Count = Field(10, ge=1, le=10_000)
-    """of bursts: messages due at one moment"""
+    """messages per burst"""
     burst_every: Duration = Field(1.0, gt=0)
-    """of bursts: from one to the next of a connection; seconds"""
+    """time between two bursts of a connection; seconds"""
     reply_timeout: Duration = Field(5.0, gt=0)
-    """of sequential traffic: the next is due then without a reply, too; seconds"""
+    """sequential pattern: how long to wait for a reply before sending the next message; seconds"""
 
     @property
     def mean_rate(self) -> float:
@@ -99,7 +99,7 @@ class Traffic(Model):
 
     @field_validator("types", mode="wrap")
     @classmethod
-    def _have_names_of_their_own(cls, types: Any, inner: ValidatorFunctionWrapHandler) -> Any:
+    def _check_unique_names(cls, types: Any, inner: ValidatorFunctionWrapHandler) -> Any:
         return with_unique_names(types, inner, what="types", default="message")
 
     @field_validator("messages_per_session")
@@ -110,7 +110,7 @@ class Traffic(Model):
         return messages
 
     @model_validator(mode="after")
-    def _says_once_how_much(self) -> Self:
+    def _check_rates(self) -> Self:
         report(checks.rates(self))
         return self
 
@@ -123,16 +123,16 @@ class PerConnectionData(Model):
     file: str = Field(min_length=1)
     """the CSV file (UTF-8), relative to the scenario; its first line names the columns"""
     cycle: bool = False
-    """use the rows again where there are fewer than sessions"""
+    """reuse rows if there are fewer rows than sessions"""
 
 
 class Population(Model):
     """A group of sessions that behave alike."""
 
     name: str = Field("main", pattern=NAME)
-    """its name, the tag `population` of its figures"""
+    """name; the `population` tag of its metrics"""
     weight: Count = Field(1, ge=1)
-    """its share of the sessions, to the others'"""
+    """relative share of the sessions"""
     exchange: Exchange = EchoExchange()
     """what a session does with the service"""
     traffic: Traffic = Traffic()
@@ -140,17 +140,17 @@ class Population(Model):
     sessions: Sessions = Sessions()
     """how long its sessions stay, and how long they are away"""
     data: PerConnectionData | None = None
-    """values of its own for each connection"""
+    """per-session test data from a CSV file"""
     opening: tuple[OpeningStep, ...] = Field((), max_length=100)
-    """before the traffic of each connection: a login, a subscription"""
+    """steps to run after each connect, before the traffic, such as a login or a subscription"""
     headers: Headers = Field(default_factory=dict)
-    """sent with each upgrade, over the target's; kept secret"""
+    """sent with each upgrade, overriding the target's headers; kept secret"""
 
     _kind = field_validator("exchange", mode="before")(with_default_kind)
 
     @field_validator("traffic", mode="wrap")
     @classmethod
-    def _holds_the_envelope(
+    def _check_payload_sizes(
         cls, given: Any, inner: ValidatorFunctionWrapHandler, info: ValidationInfo
     ) -> Any:
         failed = None
@@ -183,7 +183,7 @@ class Population(Model):
 
     @field_validator("headers")
     @classmethod
-    def _can_be_filled(cls, headers: dict[str, SecretStr], info: ValidationInfo) -> dict[str, SecretStr]:
+    def _check_placeholders(cls, headers: dict[str, SecretStr], info: ValidationInfo) -> dict[str, SecretStr]:
         if info.data.get("data", True) is None:
             report(checks.without_data(headers, getattr(info.data.get("exchange"), "fills", frozenset())))
         return headers

@@ -93,7 +93,7 @@ def test_headers_types_and_thresholds_are_taken_apart() -> None:
         ({"header": [": verysecret"]}, "'Name: value'"),
         ({"header": ["A: verysecret", "A: verysecret"]}, "A is given twice"),
         ({"threshold": ["p(95)<200"]}, "'metric: bound'"),
-        ({"fault": ["drop:0.1:up"]}, "is no KEY=VALUE"),
+        ({"fault": ["drop:0.1:up"]}, "is not KEY=VALUE"),
         ({"threshold": ["ws_response_time{a:b: p(95)<200"]}, "'metric: bound'"),
     ],
 )

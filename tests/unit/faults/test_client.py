@@ -52,7 +52,7 @@ def test_faults_of_the_network_and_of_sessions_stand_side_by_side() -> None:
         ({"kind": "drop", "probability": 1.5}, "faults[0].probability: must be at most 1"),
         ({"kind": "drop", "probability": -0.1}, "faults[0].probability: must be above 0"),
         ({"kind": "drop", "propability": 0.1}, 'did you mean "probability"?'),
-        ({"kind": "cut", "direction": "up"}, "faults[0].direction: is of the proxy's faults"),
+        ({"kind": "cut", "direction": "up"}, "faults[0].direction: applies only to network faults"),
         ({"kind": "bandwidth"}, "faults[0].rate: "),
         ({"probability": 0.1}, "faults[0].kind: names no kind"),
     ],
@@ -84,10 +84,10 @@ def test_windows_count_from_the_start_of_the_hold() -> None:
         ({"kind": "drop", "for": 31}, "drop would end 1 s after the hold of 30 s"),
         ({"kind": "cut"}, None),
         ({"kind": "stop_reading", "pause": 30}, None),
-        ({"kind": "stop_reading", "pause": 31}, "strikes a session for 31 s, and its window has only 30 s"),
+        ({"kind": "stop_reading", "pause": 31}, "affects a session for 31 s, and its window has only 30 s"),
         (
             {"kind": "slow_frame", "at": 29, "takes": 2},
-            "strikes a session for 2 s, and its window has only 1 s",
+            "affects a session for 2 s, and its window has only 1 s",
         ),
     ],
 )

@@ -44,8 +44,8 @@ def test_a_name_that_is_taken_is_one_word_to_a_shell(name: str) -> None:
 @pytest.mark.parametrize(
     ("given", "words"),
     [
-        ({"nodes": ["a; reboot"]}, "cluster.nodes[0]: is no name of a node"),
-        ({"nodes": ["-rf"]}, "cluster.nodes[0]: is no name of a node"),
+        ({"nodes": ["a; reboot"]}, "cluster.nodes[0]: is not a valid node name"),
+        ({"nodes": ["-rf"]}, "cluster.nodes[0]: is not a valid node name"),
         ({"nodes": ["all"]}, "cluster.nodes[0]: means some of the nodes"),
         ({"nodes": ["a", "a"]}, "cluster.nodes[1]: is listed twice"),
         ({"load_balancers": ["b"]}, "cluster.load_balancers[0]: is listed twice"),

@@ -212,7 +212,7 @@ def test_files_are_looked_for_beside_the_scenario(tmp_path: Path) -> None:
 
 def test_both_populations_and_settings_of_one_are_a_mistake() -> None:
     lines = _mistakes({"target": "ws://h/", "populations": [{"name": "a"}], "traffic": {"rate": 2}})
-    assert lines[1] == "traffic: stands beside populations; put it into each of them"
+    assert lines[1] == "traffic: cannot be combined with populations; put it into each of them"
 
 
 def test_what_was_loaded_shows_no_secret() -> None:

@@ -27,7 +27,7 @@ def test_defaults_are_shown_as_people_write_them() -> None:
     assert "| `engine.send_buffer_max` | size | 1 MiB |" in page
     assert "| `engine.pacing_window` | duration | 1 ms |" in page
     assert "| `populations[].traffic.rate` | rate | 1/s |" in page
-    assert "| `linear`, 5 s | the way from all connections to none |" in page
+    assert "| `linear`, 5 s | the ramp from all connections to zero |" in page
     assert "| `target.url` | list of text | required |" in page
     assert "| `load.reconnect.after_drop` | yes or no | no |" in page
 

@@ -58,7 +58,7 @@ def test_reconnecting_is_said_in_short_or_in_long() -> None:
                 "load": {"arrivals": "5/s", "ramp_up": {"kind": "sequence", "parts": [{"to": 9}]}},
                 "sessions": {"length": "30s"},
             },
-            "a shape of one piece",
+            "use a single shape",
         ),
     ],
 )
