@@ -321,6 +321,19 @@ def test_a_failure_in_any_hook_is_a_result_and_no_error(run: Run) -> None:
     }
 
 
+def test_users_that_still_wait_at_the_end_are_reported(run: Run) -> None:
+    code = """
+        async def run(self):
+            if self.number:
+                await self.expect(op="never", timeout=60)
+            async with self.timed("hang"):
+                await asyncio.sleep(60)
+    """
+    ran = run(code, hold=1, exchange={"timeout": 1}, delivery={"drain_timeout": 1})
+    assert "chat.py:5: a user left while it still waited for its first expected message (1 time)" in said(ran)
+    assert (ran.code, outcomes(ran, "actions", "hang")) == (99, {"count": 1, "failed": 1})
+
+
 def test_a_blocking_call_and_a_run_that_returns_at_once_are_named(run: Run) -> None:
     code = """
         async def run(self):

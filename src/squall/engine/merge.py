@@ -33,9 +33,10 @@ from squall.record.snapshots import (
     MessageCell,
     Snapshot,
     SparseHistogram,
+    UserReport,
     WorkerSample,
 )
-from squall.record.users import FIRST_NAMED_TYPE, UserReport
+from squall.record.users import FIRST_NAMED_TYPE
 from squall.statistics.buckets import BUCKETS
 from squall.statistics.histogram import add_each, encode
 
@@ -147,7 +148,7 @@ class Merger:
             ),
         )
 
-    def _users(self, snapshots: list[Snapshot]) -> UserReport[MessageCell] | None:
+    def _users(self, snapshots: list[Snapshot]) -> UserReport | None:
         """What users reported but their asks, whose new names get the numbers of types here."""
         reports = [each.users for each in snapshots if each.users is not None]
         if not reports:

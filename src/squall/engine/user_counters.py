@@ -6,8 +6,8 @@ import re
 from typing import TYPE_CHECKING
 
 from squall.engine.tally import NEVER_NS, MessageTally, Tallies
-from squall.record.snapshots import MessageCell
-from squall.record.users import NAMES_MAX, UserProblem, UserReport, add_problem
+from squall.record.snapshots import MessageCell, UserReport
+from squall.record.users import NAMES_MAX, UserProblem, add_problem
 
 if TYPE_CHECKING:
     from squall.scenario.models import Scenario
@@ -64,7 +64,7 @@ class UserCounters:
         """Count a call that blocked the event loop."""
         self.count_problem(UserProblem("blocked", place, 1, round(blocked_ns / 1e6)))
 
-    def take(self, now_ns: int) -> UserReport[MessageCell] | None:
+    def take(self, now_ns: int) -> UserReport | None:
         """The changes since the last call; None if there are none."""
         asks, actions = self.asks.take(now_ns), self.actions.take(now_ns)
         problems, self._problems = list(self._problems.values()), {}

@@ -221,6 +221,8 @@ class UserSession(ProtocolSession):
             self._users.stop_run(error)
         elif not isinstance(error, ActionFailed) and self._group.settings.on_error == "stop":
             hint = error.hint if isinstance(error, UserCodeError) else ""
+            if isinstance(error, KeyError) and self._user is not None and not self._user.data:
+                hint = "if this reads self.data: that is empty without a data file (--data users.csv)"
             hint = hint or "to count such errors and go on, use --on-error count"
             self._users.stop_run(UserCodeError(f"{text} (user {self.number})", hint=hint))
         self._failure = error.kind if isinstance(error, ActionFailed) else "user_error"
@@ -264,6 +266,10 @@ class UserSession(ProtocolSession):
     async def _leave(self, *, was_open: bool) -> None:
         driver = self._driver
         await _until(lambda: not driver.is_busy())
+        for task, flow in driver.tasks.flows.items():
+            if flow.expects and not flow.has_received:
+                text = f"{waiting_place(task.get_coro())}: a user left while it still waited for its first expected message"
+                self._link.count_problem("idle", text)
         driver.tasks.cancel()
         await _until(lambda: not driver.tasks.flows and all(each.is_late for each in driver.outstanding()))
         if was_open and type(driver.user).on_stop is not User.on_stop:

@@ -35,9 +35,10 @@ from squall.record.snapshots import (
     Event,
     Interval,
     MessageCell,
+    UserReport,
     WorkerSample,
 )
-from squall.record.users import FIRST_NAMED_TYPE, UserProblem, UserReport, add_problem
+from squall.record.users import FIRST_NAMED_TYPE, UserProblem, add_problem
 from squall.scenario.models import Tracking
 from squall.statistics.distribution import Distribution
 from squall.statistics.phases import phase_at
@@ -356,7 +357,7 @@ class Totals:
         """False if a worker died or was killed: its last events are missing."""
         return not self.workers_lost and not self.events[WORKER_KILLED]
 
-    def _add_users(self, users: UserReport[MessageCell]) -> None:
+    def _add_users(self, users: UserReport) -> None:
         self.ask_names += users.names
         for name, cell in users.actions:
             self._actions[name, cell.population, cell.phase].add(cell)

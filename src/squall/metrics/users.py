@@ -23,7 +23,8 @@ def problem_count(totals: Totals, kind: ProblemKind) -> int:
 def _reader(figure: Callable[[MessageTotals], Reading]) -> Callable[[Totals, Selection], Reading]:
     def read(totals: Totals, selection: Selection) -> Reading:
         actions = totals.actions(selection)
-        return figure(actions) if actions.intended else None  # a misspelt name must not pass
+        # A misspelt name must not pass.
+        return figure(actions) if selection.action in (None, *totals.action_names) else None
 
     return read
 

@@ -27,7 +27,7 @@ from squall.record.counters import (
     MessageCounters,
 )
 from squall.record.failures import EndedConnection, Failure, SentSecond, StreamFailures
-from squall.record.users import UserReport
+from squall.record.users import UserProblem
 
 
 class SparseHistogram(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -210,6 +210,15 @@ class ConnectionChange(msgspec.Struct, frozen=True, array_like=True, order=True,
         return (self.tick + 1) / 100
 
 
+class UserReport(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The part of a snapshot or an interval that is about users; see `squall.record.users`."""
+
+    asks: list[tuple[str, MessageCell]] = []
+    names: list[str] = []
+    actions: list[tuple[str, MessageCell]] = []
+    problems: list[UserProblem] = []
+
+
 class Snapshot(msgspec.Struct, frozen=True, array_like=True, kw_only=True):
     """One worker's report on the interval that ends at `at_ns`; `index` is that interval's second of the run.
 
@@ -233,7 +242,7 @@ class Snapshot(msgspec.Struct, frozen=True, array_like=True, kw_only=True):
     late: list[tuple[int, int]] = []
     changes: list[ConnectionChange] = []
     ended: list[EndedConnection] = []
-    users: UserReport[MessageCell] | None = None
+    users: UserReport | None = None
 
 
 class Interval(msgspec.Struct, frozen=True, array_like=True, kw_only=True):
@@ -256,4 +265,4 @@ class Interval(msgspec.Struct, frozen=True, array_like=True, kw_only=True):
     late: list[tuple[int, int]] = []
     changes: list[ConnectionChange] = []
     ended: list[EndedConnection] = []
-    users: UserReport[MessageCell] | None = None
+    users: UserReport | None = None

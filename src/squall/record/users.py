@@ -9,7 +9,7 @@ interrupted.
 
 from __future__ import annotations
 
-from typing import Final, Generic, Literal, TypeVar
+from typing import Final, Literal
 
 import msgspec
 
@@ -26,8 +26,6 @@ ProblemKind = Literal["error", "failure", "duplicate", "blocked", "idle"]
 loop; a `run` that did nothing.
 """
 
-Cell = TypeVar("Cell")
-
 
 class UserProblem(msgspec.Struct, frozen=True):
     """How often one problem occurred. `longest_ms` is that of a blocked event loop."""
@@ -36,15 +34,6 @@ class UserProblem(msgspec.Struct, frozen=True):
     text: str
     count: int = 1
     longest_ms: float | None = None
-
-
-class UserReport(msgspec.Struct, Generic[Cell], frozen=True, kw_only=True, omit_defaults=True):
-    """The part of a snapshot or an interval that is about users."""
-
-    asks: list[tuple[str, Cell]] = []
-    names: list[str] = []
-    actions: list[tuple[str, Cell]] = []
-    problems: list[UserProblem] = []
 
 
 def add_problem(problems: dict[tuple[str, str], UserProblem], problem: UserProblem) -> None:

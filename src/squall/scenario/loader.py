@@ -108,6 +108,8 @@ def _error(given: Source, mistakes: list[Mistake], draft: Draft) -> ScenarioErro
     many = f"{len(lines)} mistakes" if len(lines) > 1 else "a mistake"
     text = "\n".join(f"  {line}" for _, line in lines)
     what = "the scenario" if name == "code" else name
+    if text.strip() == "target: is required" and name.endswith(".py"):
+        return ScenarioError(f"{what} has no target", hint="give one, as in -t ws://host/path")
     return ScenarioError(f"{what} has {many}:\n{text}", hint="`squall schema` prints every setting there is")
 
 

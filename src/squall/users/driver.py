@@ -18,7 +18,7 @@ from squall.units import format_duration
 from squall.users.codecs import Raw
 from squall.users.failures import ActionFailed, Disconnected, NoReply, WrongReply
 from squall.users.link import NEVER_NS, Link, Pending
-from squall.users.matching import matches
+from squall.users.matching import Match, matches
 from squall.users.pacing import duration_ns
 from squall.users.request import headers_of, resource_of
 from squall.users.rooms import Member
@@ -75,7 +75,7 @@ class Driver:
         self.flow = Flow()
         """That of tasks which squall did not start."""
         self.trace = TRACE.get()
-        self.is_connected = self.is_leaving = False
+        self.is_connected = self.is_leaving = self._is_drained = False
         self.sent = self.ids = self._yielded_at = 0
         self._member: Member | None = None
         self._asks: list[Pending] = []
@@ -98,11 +98,12 @@ class Driver:
     def connected(self) -> None:
         """The link has a new connection."""
         self._loop = asyncio.get_running_loop()
-        self.is_connected = True
+        self.is_connected, self._is_drained = True, False
 
     def disconnected(self, *, is_drained: bool = False) -> None:
         """The connection has ended. What is outstanding is unknown, or lost if there was time for it to arrive."""
         self.is_connected = self.is_leaving = False
+        self._is_drained = is_drained
         self.tasks.cancel()
         for each in (*self._asks, *self._expects):
             _fail(each, Disconnected("the connection has ended"))
@@ -197,11 +198,11 @@ class Driver:
         return ask.reply
 
     def end_action(self, action: Pending, error: BaseException | None) -> None:
-        """Count a timed action, unless the planned end of the user cut it short."""
+        """Count a timed action, unless the planned end of the user cut it short. One that outlasts the drain has failed."""
         if error is None or isinstance(error, Exception):
             self.link.count_action(action, "ok" if error is None else "failed")
         elif not self.is_leaving:
-            self.link.count_action(action, "unknown")
+            self.link.count_action(action, "failed" if self._is_drained else "unknown")
 
     # --- receiving ---
 
@@ -223,7 +224,9 @@ class Driver:
             self.watch(expected.deadline_ns)
         flow.expects += 1
         try:
-            return await expected.reply
+            message = await expected.reply
+            flow.has_received = True
+            return message
         finally:
             flow.expects -= 1
             flow.due_ns = -1
@@ -325,12 +328,22 @@ def _resolve(pending: Pending, message: Any, payload: bytes) -> bool:
             if pending.reply is not None and not pending.reply.done():
                 pending.reply.set_result(message)
             return True
-        _fail(pending, WrongReply(f"wrong reply to {pending.name}", message))
+        _fail(
+            pending,
+            WrongReply(f"wrong reply to {pending.name}{_wrong_fields(pending.check, message)}", message),
+        )
     except ActionFailed as failure:
         _fail(pending, WrongReply(str(failure), message))
     except Exception as error:  # noqa: BLE001 - an error of the check is raised by the call that has it
         _fail(pending, error)
     return False
+
+
+def _wrong_fields(check: Match, message: Any) -> str:
+    """The names of the fields that fail a check; not their values, which may be secret."""
+    if not isinstance(check, Mapping):
+        return ""
+    return ", in " + ", ".join(path for path in check if not matches({path: check[path]}, message, b""))
 
 
 def _fail(pending: Pending, error: Exception) -> None:

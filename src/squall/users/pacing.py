@@ -10,7 +10,7 @@ import asyncio
 import math
 from functools import lru_cache
 from types import TracebackType
-from typing import TYPE_CHECKING, Final, Self
+from typing import TYPE_CHECKING, Final, NoReturn, Self
 
 from squall.seeds import unit_draw
 from squall.units import parse_duration_s
@@ -82,6 +82,9 @@ class Every:
         if self._flow.schedule is self._schedule:
             self._flow.schedule = self._outer
 
+    def __iter__(self) -> NoReturn:
+        raise TypeError("write `async for` before every()")
+
     def __aiter__(self) -> Self:
         return self
 
@@ -121,6 +124,11 @@ class Timed:
     def __init__(self, driver: Driver, name: str) -> None:
         self._driver = driver
         self._name = name
+
+    def __enter__(self, *_: object) -> NoReturn:
+        raise TypeError("write `async with` before timed()")
+
+    __exit__ = __enter__
 
     async def __aenter__(self) -> None:
         driver = self._driver

@@ -47,6 +47,8 @@ class Flow:
     """That of the innermost `every` loop."""
     is_sleeping: bool = False
     expects: int = 0
+    has_received: bool = False
+    """An `expect` of it has returned."""
     is_last: bool = False
     """It runs `on_stop`, and so may send while the user leaves."""
     is_over: bool = False

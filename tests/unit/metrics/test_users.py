@@ -6,8 +6,7 @@ from squall.engine.merge import Merger
 from squall.metrics.summary_document import ActionSummary, Percentiles
 from squall.metrics.totals import EVERYTHING, Totals
 from squall.metrics.users import users_summary
-from squall.record.snapshots import Endpoint, MessageCell, Snapshot, WorkerSample
-from squall.record.users import UserReport
+from squall.record.snapshots import Endpoint, MessageCell, Snapshot, UserReport, WorkerSample
 
 
 def test_names_keep_their_counts_and_actions_are_no_messages() -> None:

@@ -162,6 +162,18 @@ def test_a_check_may_give_its_reason_and_a_drop_ends_an_ask() -> None:
     assert [word for word, _ in played(script).outcomes] == ["wrong", "unknown"]
 
 
+def test_errors_say_what_to_change() -> None:
+    async def script(user: User, _: Echo) -> None:
+        with pytest.raises(WrongReply, match=r"to say, in status$"):
+            await user.ask({"op": "say", "status": "no"}, check={"op": "say", "status": "ok"})
+        with pytest.raises(TypeError, match="async for"):
+            iter(user.every(1))
+        with pytest.raises(TypeError, match="async with"), user.timed("x"):
+            pass
+
+    played(script)
+
+
 class Generated(SimpleNamespace):
     """The two methods of a class that protoc generates, for a message with one small number."""
 

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from squall.metrics.totals import Totals
-from squall.record.snapshots import Interval
-from squall.record.users import UserProblem, UserReport
+from squall.record.snapshots import Interval, UserReport
+from squall.record.users import UserProblem
 from squall.scenario.loader import load_scenario
 from squall.verdict.users import judge_users
 
