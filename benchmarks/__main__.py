@@ -21,6 +21,7 @@ from typing import Final
 from benchmarks import (
     acks,
     capacity,
+    capacity_search,
     checking,
     cost,
     delivery_rate,
@@ -80,6 +81,7 @@ BENCHES: Final = {
     "watching": Bench(watching.at_ten_thousand_connections, 60),
     "watched-hour": Bench(watched_hour.an_hour_later, 120),
     "checking": Bench(checking.of_a_minute, 40),
+    "capacity": Bench(capacity_search.of_known_services, 220),
     "report": Bench(report.of_an_hour, 60),
 }
 

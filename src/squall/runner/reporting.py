@@ -14,6 +14,7 @@ import msgspec
 
 from squall.charts.svg import svg_file
 from squall.findings.failover import Failovers
+from squall.findings.growth import Growths
 from squall.findings.outages import Outages, Recoveries
 from squall.metrics.summary import summarise
 from squall.metrics.summary_document import Summary
@@ -30,6 +31,7 @@ from squall.scenario.exchanges import EXCHANGES
 from squall.scenario.models import Tracking
 from squall.statistics.history import History
 from squall.store.folder import SUMMARY_FILE, TIME_SERIES_FILE, with_its_folder, write_whole
+from squall.verdict.growth_limits import growth_limits
 from squall.verdict.ramp_checks import RampChecks
 
 MARKDOWN_FILE = "summary.md"
@@ -116,6 +118,8 @@ def totals_of(record: RunRecord) -> Totals:
     by_whom = {each["name"]: _acknowledged_by(each["exchange"]) for each in given}
     acknowledged = {name: who for name, who in by_whom.items() if who}
     unconfirmed = [each["name"] for each in given if not _confirms(each["exchange"])]
+    thresholds = record.header.scenario.get("thresholds", ())
+    limits = growth_limits((each["metric"], each["threshold"]) for each in thresholds)
     totals = Totals(
         record.header.populations,
         record.header.types,
@@ -123,7 +127,7 @@ def totals_of(record: RunRecord) -> Totals:
         unseen,
         acknowledged,
         unconfirmed,
-        followers=(Outages(), Recoveries(), Failovers(), RampChecks()),
+        followers=(Outages(), Recoveries(), Failovers(), RampChecks(), Growths(limits)),
     )
     for phase in record.phases:
         if phase.types is not None:

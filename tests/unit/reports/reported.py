@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 
 from made_runs import S, check, connections, messages, phase, scenario, second, times
+from squall.findings.growth import Growths
 from squall.metrics.summary import summarise
 from squall.metrics.summary_document import Summary
 from squall.metrics.totals import Totals
@@ -186,7 +187,7 @@ def _run(
     header = (
         HEADER if asked is None else msgspec.structs.replace(HEADER, scenario=asked.model_dump(mode="json"))
     )
-    totals = Totals(header.populations, header.types)
+    totals = Totals(header.populations, header.types, followers=[Growths()])
     for each in phases:
         totals.note(each)
     for interval in intervals:
