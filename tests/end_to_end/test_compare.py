@@ -100,6 +100,27 @@ def test_a_service_that_never_answers_has_no_figures(tmp_path: Path) -> None:
     assert result.verdict == "UNKNOWN: no new run can be used: no message was delivered."
 
 
+USER = """
+from squall import User
+
+class Chat(User):
+    async def run(self):
+        async for _ in self.every("400ms"):
+            async with self.timed("say"):
+                await self.ask({"op": "say"}, op="say")
+"""
+
+
+def test_the_actions_of_users_are_compared(tmp_path: Path) -> None:
+    (tmp_path / "chat.py").write_text(USER)
+    with serve() as old, serve(bugs=["delay:1:0.3"]) as new:
+        found = compared(new.url, old.url, tmp_path / "out", runs=1, scenario=tmp_path / "chat.py").comparison
+    (action,) = (each for each in found.changes if each.metric == "action_p50")
+    assert "push_rate" not in found.new[0].figures
+    assert action.old < 290 < action.new
+    assert found.new[0].scenario["populations[0].exchange.script"].startswith("chat.py")
+
+
 def test_ctrl_c_shows_what_is_known(tmp_path: Path) -> None:
     with serve() as service:
         command = [*SQUALL, "compare", service.url, "--against", service.url, *FLAGS, "--junit", "junit.xml"]

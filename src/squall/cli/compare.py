@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
@@ -17,9 +17,12 @@ from squall.metrics.key_figures import load_settings
 from squall.series.catalogue import SERIES
 from squall.series.compare import CompareSeries, ComparisonResult, write_for_ci
 from squall.series.compare_sides import sides_of
+from squall.statistics.formatting import duration
+from squall.units import counted
 from squall.verdict.comparison import RUNS_APART_MIN, RUNS_IN_TURNS_MIN, differences, usable
 
 if TYPE_CHECKING:
+    from squall.live.base import LiveView
     from squall.scenario.models import Scenario
 
 _USAGE: Final = "squall compare NEW --against OLD, or squall compare --baseline FILE"
@@ -53,6 +56,23 @@ class _TwoSided(Command):
                 spread.append("--against")
             spread.append(argument)
         return super().parse_args(ctx, spread)
+
+
+class _Numbered(Progress):
+    """Numbers the runs, which otherwise all look alike."""
+
+    _done = _total = 0
+
+    def planned(self, scenarios: Sequence[Scenario]) -> None:
+        self._total = len(scenarios)
+        self._state.tell(
+            f"{counted(self._total, 'run')} of {duration(scenarios[0].load.hold)} each, plus ramps and pauses"
+        )
+
+    def views(self, scenario: Scenario) -> list[LiveView]:
+        self._done += 1
+        self._state.tell(f"run {self._done} of {self._total}")
+        return super().views(scenario)
 
 
 def compare_command(
@@ -126,7 +146,7 @@ def _with_runs(
         state.tell(f"warning: the verdict will be unknown: {doubt}")
 
     async def run_all() -> ComparisonResult:
-        switch, progress = StopSwitch(), Progress(state, test, ())
+        switch, progress = StopSwitch(), _Numbered(state, test, ())
         with stopped_by_signals(switch):
             result = await run_steps(
                 test,

@@ -33,7 +33,7 @@ def show_history(state: State, root: Path, text: str, limit: int, *, as_json: bo
         if not run.name:
             state.tell(f"warning: {run.problem}")
     if not named:
-        state.say("[]" if as_json else f"no runs under {root if text == 'last' else text}")
+        state.say("[]" if as_json else f"no single runs under {root if text == 'last' else text}")
         return
     chosen = named[-1]
     same_name = [run for run in every if run.name == chosen.name]
@@ -43,13 +43,17 @@ def show_history(state: State, root: Path, text: str, limit: int, *, as_json: bo
         return
     shown = f"the last {limit} of " if len(runs) > limit else ""
     state.say(
-        visible(f"{chosen.name}: {shown}{counted(len(runs), 'run')}, the latest against {runs[-1].target}")
+        visible(
+            f"{shown}{counted(len(runs), 'run')} named {chosen.name!r}, the latest against {runs[-1].target}"
+        )
     )
     state.say("\n".join(["", *history_lines(runs[-limit:])]))
     if others := len(same_name) - len(runs):
         state.say(
             f"\nnot shown: {counted(others, 'run')} of this name with other settings (see `squall runs`)"
         )
+    if names := sorted({run.name for run in every} - {chosen.name, ""}):
+        state.say(f"\nruns with other names: {visible(', '.join(names))}")
 
 
 def _named(runs: Sequence[RunFigures], text: str) -> list[RunFigures]:

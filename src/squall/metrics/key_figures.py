@@ -16,6 +16,7 @@ import msgspec
 from squall.metrics.summary_document import Summary
 from squall.record.run import RunHeader
 from squall.record.verdicts import Outcome
+from squall.statistics.estimates import ratio
 
 Value = Annotated[float, msgspec.Meta(ge=0, le=1e18)]
 Point = tuple[Value, Value, Value]
@@ -65,6 +66,12 @@ def _delivered_hz(summary: Summary) -> float | None:
     return delivered / length_s if delivered and length_s else summary.throughput.delivered_per_s
 
 
+def _action_ms(summary: Summary) -> float | None:
+    """The p50 of each of the users' actions, averaged by their counts."""
+    times = [each.response for each in summary.users.actions.values()]
+    return ratio(sum((each.p50 or 0) * each.count for each in times), sum(each.count for each in times))
+
+
 def _of_target(summary: Summary, name: str) -> float | None:
     """The mean during the hold, summed over the watched parts of the target."""
     found = [each.sustained.get(name) for each in summary.resources.values() if each.role == "target"]
@@ -77,9 +84,10 @@ KEY_FIGURES: Final = {
     "response_p95": KeyFigure("response p95", "ms", lambda run: run.latency.response.p95, "always"),
     "response_p99": KeyFigure("response p99", "ms", lambda run: run.latency.response.p99),
     "throughput": KeyFigure("throughput", "/s", _delivered_hz, "always"),
+    "action_p50": KeyFigure("action p50", "ms", _action_ms, "always"),
     "push_delay_p50": KeyFigure("push delay p50", "ms", lambda run: run.push.delay.p50, "always"),
     "push_delay_p95": KeyFigure("push delay p95", "ms", lambda run: run.push.delay.p95, "always"),
-    "push_rate": KeyFigure("push rate", "/s", lambda run: run.push.per_s, "always"),
+    "push_rate": KeyFigure("push rate", "/s", lambda run: run.push.per_s or None, "always"),
     "connect_p50": KeyFigure("connect p50", "ms", lambda run: run.connect.total.p50, "without messages"),
     "ping_p50": KeyFigure("ping p50", "ms", lambda run: run.ping.p50, "without messages"),
     "target_cpu": KeyFigure("target CPU", "cores", lambda run: _of_target(run, "cpu_cores")),
@@ -139,7 +147,7 @@ def _settings(path: str, value: object) -> Iterator[tuple[str, str]]:
             yield from _settings(f"{path}[{index}]", each)
     elif isinstance(value, str):
         # The same file has another path in each checkout.
-        yield path, PurePath(value).name if path.endswith(".file") else value
+        yield path, PurePath(value).name if path.endswith((".file", ".script")) else value
     else:
         yield path, str(value).lower().removesuffix(".0")
 
@@ -170,6 +178,7 @@ def _problem(summary: Summary, reason: str) -> str:
         return f"it ended early ({verdict.stopped_by})"
     if not verdict.valid:
         return "it is not valid: squall itself may have changed its figures"
-    if (summary.delivery.intended and not summary.delivery.delivered) or summary.push.received == 0:
+    expected = summary.delivery.intended or summary.push.received == 0
+    if expected and not summary.delivery.delivered:
         return "no message was delivered"
     return ""

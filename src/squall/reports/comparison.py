@@ -56,8 +56,18 @@ def verdict_of(comparison: Comparison) -> str:
 
 def notes_of(comparison: Comparison) -> list[str]:
     """What a reader must know besides the verdict."""
-    least = [f"{_label(each)} {_signed(each.detectable)} %" for each in comparison.changes if each.detectable]
-    notes = [f"least detectable change: {', '.join(least)}"] if least else []
+    notes = [
+        f"least detectable change: {_label(each)} {_signed(each.detectable)} %"
+        for each in comparison.changes
+        if each.detectable
+    ]
+    notes += [
+        f"{_label(each)}: the interval excludes 0 %, but not after the correction for testing several metrics"
+        for each in comparison.changes
+        if each.result == "not significant"
+        and each.interval
+        and not each.interval[0] <= 1 <= each.interval[1]
+    ]
     measured = {KEY_FIGURES[each.metric].judged for each in comparison.changes}
     if measured and "always" not in measured:
         notes.append("these runs have no messages, so connect and ping times are compared")

@@ -11,7 +11,8 @@ from squall.reports.document import Column, table_of, text_lines, visible
 from squall.verdict.comparison import differences, usable
 
 _COLUMNS: Final = {
-    "response_p95": {"response_p50": "p50", "response_p95": "p95", "throughput": "messages"},
+    "response_p95": {"response_p50": "p50", "response_p95": "p95", "throughput": "throughput"},
+    "action_p50": {"connect_p50": "connect", "action_p50": "action"},
     "push_delay_p95": {"push_delay_p50": "p50", "push_delay_p95": "p95", "push_rate": "pushes"},
     "push_rate": {"connect_p50": "connect", "push_rate": "pushes"},
     "connect_p50": {"connect_p50": "connect", "ping_p50": "ping"},

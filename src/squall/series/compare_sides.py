@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -17,7 +18,7 @@ from squall.verdict.comparison import RUNS_MAX, TOLERANCE, usable
 
 Given = str | Path | Sequence[str | Path]
 
-_SCENARIOS: Final = (".yaml", ".yml", ".toml", ".py")
+_SCENARIO: Final = re.compile(r"\.(ya?ml|toml|py(:\w+)?)$")
 _NOT_REPEATED: Final = frozenset(
     ("--target", "-t", "--name", "--out", "--junit", "--save-baseline", "--web", "--prometheus", "--linger")
 ) | {"--against", "--baseline", "--root", "--runs", "--tolerance", "--watch-pid"}
@@ -80,7 +81,7 @@ def _stored(text: str, cwd: Path, root: Path) -> list[RunFigures]:
     from squall.store.index import find_run, list_runs
 
     path = cwd / text
-    if path.suffix in _SCENARIOS:
+    if _SCENARIO.search(text) and not os.path.isdir(path):
         raise PlanError(f"{text} is a scenario, not a URL or a run", hint=f"give it with --scenario {text}")
     if text == "last" or not (os.path.exists(path) or "/" in text or path.suffix == ".json"):
         path = find_run(list_runs(cwd / root), root, text)
@@ -113,7 +114,7 @@ def load_flags(command: str) -> Iterator[str]:
             continue
         if word.startswith("-"):
             yield from () if word.partition("=")[0] in _NOT_REPEATED else (word,)
-        elif name == "run" and word.endswith((*_SCENARIOS, ".json")):
+        elif name == "run" and (_SCENARIO.search(word) or word.endswith(".json")):
             yield from ("--scenario", word)
         elif before.startswith("-") and "=" not in before and not word.startswith(("ws://", "wss://")):
             yield word

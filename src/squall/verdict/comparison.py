@@ -80,7 +80,7 @@ def compare(
     changes = _changes(good_new, good_old, tolerance, decides=not doubts)
     if not doubts:
         unknown = [KEY_FIGURES[each.metric].label for each in changes if each.result == "unknown"]
-        doubts += [f"{label} was not measured in every run" for label in unknown]
+        doubts += [f"{label} was measured in too few runs" for label in unknown]
         doubts += ["nothing was measured"] if all(each.result == "not judged" for each in changes) else []
     # A service that loses messages or refuses connections may well answer the rest faster.
     doubts += _failures("new", new)
@@ -107,7 +107,7 @@ def differences(new: Sequence[Mapping[str, str]], old: Sequence[Mapping[str, str
     """Each setting that is not the same in all runs, with its values on both sides."""
     found = []
     for name in dict.fromkeys(name for each in (*old, *new) for name in each) if new and old else ():
-        before, after = (sorted({each.get(name, "none") for each in side}) for side in (old, new))
+        before, after = (dict.fromkeys(each.get(name, "none") for each in side) for side in (old, new))
         if len({*before, *after}) > 1:
             found.append(f"{name} was {' or '.join(before)}, is {' or '.join(after)}")
     return found
@@ -165,6 +165,10 @@ def _changes(new: Runs, old: Runs, tolerance: float, *, decides: bool) -> tuple[
         if all(min(each, default=0) > 0 for each in sides)
     }
     judged = [key for key in values if KEY_FIGURES[key].judged == "always"]
+    # A metric with gaps on both sides, such as the rate of rare pushes, must not block the others.
+    judged = [
+        key for key in judged if len(values[key][0]) == len(new) or len(values[key][1]) == len(old)
+    ] or judged
     judged = judged or [key for key in values if KEY_FIGURES[key].judged == "without messages"]
     tested = [key for key in judged if key in ratios and all(key in run.figures for run in (*new, *old))]
     p_values = dict(zip(tested, holm([ratios[key].p_value for key in tested]), strict=True))

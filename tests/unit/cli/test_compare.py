@@ -114,6 +114,7 @@ def test_mistakes_are_named(squall: Squall, tmp_path: Path, arguments: str, code
         ("squall echo --insecure ws://new/ --web -H 'X: ***'", "--insecure -H 'X: ***'"),
         ("squall connect ws://new/ -d 1m", "--exchange idle -d 1m"),
         ("squall compare ws://new/ --against a b --runs 2 --scenario c.yaml", "--scenario c.yaml"),
+        ("squall run chat.py:Chat -t ws://new/", "--scenario chat.py:Chat"),
         ("Python API", "--scenario FILE"),
     ],
 )
@@ -128,13 +129,15 @@ def test_the_history_has_a_line_and_a_bar_for_each_run(squall: Squall, tmp_path:
     )
     store(tmp_path, main=[a_run(0), a_run(1, name="other"), a_run(2, scenario={}), slower])
     assert squall("history", "main.json").out.splitlines()[2:] == [
-        "   started (UTC)  outcome    p50    p95  messages  errors  response p95",
-        "2026-01-31 12:00  passed   20 ms  40 ms     100/s       0  ███████",
+        "   started (UTC)  outcome    p50    p95  throughput  errors  response p95",
+        "2026-01-31 12:00  passed   20 ms  40 ms       100/s       0  ███████",
         "  -- cores was 2, is 4",
-        "2026-01-31 12:03  passed       –  80 ms         –       3  ██████████████",
+        "2026-01-31 12:03  passed       –  80 ms           –       3  ██████████████",
         "",
         "not shown: 1 run of this name with other settings (see `squall runs`)",
+        "",
+        "runs with other names: other",
     ]
     listed = json.loads(squall("history", "main.json", "--json", "--limit", "1").out)
     assert [run["run_id"] for run in listed] == ["run-3"]
-    assert squall("history").out == "no runs under runs\n"
+    assert squall("history").out == "no single runs under runs\n"

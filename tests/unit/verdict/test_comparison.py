@@ -104,5 +104,11 @@ def test_what_was_not_measured_never_passes(figures: dict[str, float]) -> None:
     assert compare(side(1, figures=figures), side(0, figures={})).truth == "unknown"
 
 
+def test_rare_pushes_do_not_block_a_verdict() -> None:
+    figures = {**OLD[0].figures, "push_rate": 0.1}
+    found = compare([*side(1), a_run(13, figures=figures)], [*OLD, a_run(12, figures=figures)])
+    assert (found.truth, found.changes[-1].result) == ("passed", "not judged")
+
+
 def test_without_messages_the_connect_time_is_judged() -> None:
     assert compare(side(1, figures={"connect_p50": 2}), side(0, figures={"connect_p50": 1})).truth == "failed"
