@@ -21,7 +21,7 @@ from types import TracebackType
 from typing import Any, Final, Self
 
 from squall.cluster import base
-from squall.cluster.bundled.client import BundledCluster
+from squall.cluster.bundled.client import TEMPORARY, BundledCluster
 from squall.cluster.commands import CommandCluster
 from squall.cluster.guard import Broken, Guard
 from squall.errors import EnvironmentFailure, SquallError
@@ -320,6 +320,8 @@ class NodeFaults:
             raise EnvironmentFailure(
                 f"{target}: not begun, the node was not back from its last fault in time"
             )
+        if isinstance(self._cluster, BundledCluster) and self._cluster.name in TEMPORARY:
+            return  # if squall is killed, there is nothing left to heal
         broken = Broken(
             node=target.node,
             heal=self._cluster.command(target.healing, target.node),

@@ -30,6 +30,9 @@ _MEANS_UP: Final[dict[Observer, dict[str, bool]]] = {
     "load_balancer": {"taken_out": False, "taken_back": True},
 }
 
+TEMPORARY: Final[set[str]] = set()
+"""The names of the clusters that end with this process."""
+
 
 class BundledCluster:
     """A bundled cluster that is up (a `squall.cluster.base.Cluster`). `found` and `started` make it."""
@@ -119,9 +122,11 @@ async def started(settings: ClusterSettings) -> AsyncIterator[BundledCluster]:
         EnvironmentFailure: it can't be started, or one of its name is up.
     """
     supervisor = _supervisor(settings)
+    TEMPORARY.add(settings.name)
     try:
         yield BundledCluster(settings.name, await _start(supervisor))
     finally:
+        TEMPORARY.discard(settings.name)
         await asyncio.to_thread(supervisor.stop)
 
 
