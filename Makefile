@@ -35,6 +35,7 @@ suite: setup  ## the load tests in suites/: SCALE=smoke, standard or full
 controls: setup  ## squall's counts compared with an oracle's: every service bug and pair of bugs; a day-long record
 	@SQUALL_PURE=1 $(BIN)/python -m pytest -q -n 4 --dist worksteal -m "" tests/controls/matrix_of_bugs.py
 	@$(BIN)/python -m pytest -q -n 4 --dist worksteal -m "" tests/controls tests/integration/runner/test_long_run.py
+	@$(BIN)/python -m pytest -q -n 4 --dist worksteal -m "" tests/integration/cluster/test_state_controls.py
 
 check: setup  ## format, lint, types, import layers, tidy
 	@scripts/check $(BIN)

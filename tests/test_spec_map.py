@@ -31,6 +31,8 @@ from pydantic import BaseModel
 
 from squall.api import LoadTestConfig, LoadTester, MessageConfiguration, MessagePattern
 from squall.cluster.bundled.settings import ClusterSettings
+from squall.consistency.check import Result
+from squall.consistency.history import Operation, Partition
 from squall.metrics.totals import Totals
 from squall.scenario.fields import settings
 from squall.scenario.loader import Override, load_scenario
@@ -48,11 +50,15 @@ from squall.series.failover import (
     ValidationResult,
 )
 from squall.series.ordering import ORDERING_TESTS, OrderingSeries
+from squall.series.partition import ClusterConfiguration, PartitionSeries, default_scenarios
 from squall.series.scaling import LEVELS, STABILITY_MIN, ScalingLevel
+from squall.series.sessions import FAILURES, SESSION_TYPES, SessionsSeries
 from squall.verdict.delivery_bounds import bounds_of
 from squall.verdict.failover import LOST_SHARE_MAX
 from squall.verdict.levels import GROWTH_MAX
+from squall.verdict.partition import HEALING_MAX_MS, READS_MIN, PartitionRun
 from squall.verdict.readiness import READINESS, judge_readiness
+from squall.verdict.sessions import CONSISTENCY_MIN, PRESERVED_MIN, RECOVERY_MAX_MS
 
 ROOT = Path(__file__).parents[1]
 PLANNED = "planned"
@@ -211,6 +217,63 @@ OF_FAILOVER: dict[str, Callable[[], list[Any]]] = {
 }
 """Where the figures of the failover test are, in the specification's units."""
 
+
+def with_one_violation(verdict: str, failed: Any = "== true") -> list[Any]:
+    """The bound of a partition's verdict, if a single violation fails it."""
+    reads = [Operation(client=0, op="read", value=node, node=node, start_ns=5, end_ns=6) for node in "ab"]
+    run = PartitionRun(
+        operations=reads,
+        partition=Partition((("a",), ("b",)), 1, 2),
+        checked=Result(without_quorum=reads[:1], stale_reads=reads[:1], lost_writes=reads[:1]),
+        is_verified=True,
+        reads_hz=1,
+    )
+    truths = {each.name: each.truth for each in run.judgements(with_health=False)}
+    return [failed if truths[verdict] == "failed" else "not required"]
+
+
+OF_SESSIONS: dict[str, list[Any]] = {
+    "option.connections": [SessionsSeries.requested("full").peak()],
+    "option.session_types.type": [each.type for each in SESSION_TYPES],
+    "option.session_types.state_data": [
+        "; ".join(f"{each.type}: {', '.join(each.state_data)}" for each in SESSION_TYPES)
+    ],
+    "option.session_types.criticality": [f"{each.type} {each.criticality}" for each in SESSION_TYPES],
+    "option.failover_scenarios": list(FAILURES),
+    "result.state_preservation_rate": [*{PRESERVED_MIN["high"], PRESERVED_MIN["medium"]}],
+    "result.session_recovery_time": [*{RECOVERY_MAX_MS["high"], RECOVERY_MAX_MS["medium"]}],
+    "result.data_consistency": [CONSISTENCY_MIN],
+    "bound.critical.state_preservation_rate": [PRESERVED_MIN["critical"]],
+    "bound.critical.session_recovery_time": [RECOVERY_MAX_MS["critical"]],
+}
+SPLITS = default_scenarios(ClusterConfiguration().nodes)
+OF_PARTITIONS: dict[str, list[Any]] = {
+    "option.cluster_configuration.nodes": list(ClusterConfiguration().nodes),
+    "option.cluster_configuration.consensus": [repr(ClusterConfiguration().consensus)],
+    "option.cluster_configuration.replication_factor": [len(ClusterConfiguration().nodes)],
+    "option.partition_scenarios.scenario": [each.scenario for each in SPLITS],
+    **{
+        f"option.partition_scenarios.partition.{side}": [
+            "; ".join(in_words(getattr(each.partition, side) or ["none"]) for each in SPLITS)
+        ]
+        for side in ("group1", "group2", "isolated")
+    },
+    "option.partition_scenarios.expected_behavior": [
+        f"{each.scenario} {each.partition.behavior}" for each in SPLITS
+    ],
+    "bound.expected_behavior.minority_becomes_readonly": with_one_violation("split brain prevented", 0),
+    "bound.expected_behavior.no_writes_accepted": with_one_violation("split brain prevented", 0),
+    "option.test_load.connections": [PartitionSeries.requested("full").peak()],
+    "option.test_load.write_operations_per_second": [PartitionSeries.requested("full").rates_hz[0]],
+    "option.test_load.read_operations_per_second": [PartitionSeries.requested("full").rates_hz[1]],
+    "result.split_brain_prevented": with_one_violation("split brain prevented"),
+    "result.data_consistency_maintained": with_one_violation("consistency"),
+    "result.no_data_loss": with_one_violation("no data loss"),
+    "result.post_healing_consistency": with_one_violation("consistent afterwards"),
+    "result.read_availability_maintained": [READS_MIN],
+    "result.partition_healing_time": [HEALING_MAX_MS],
+}
+
 DELIVERY, ORDERING, ACKS = (
     "execute_delivery_guarantee_test.",
     "execute_message_ordering_test.",
@@ -218,6 +281,8 @@ DELIVERY, ORDERING, ACKS = (
 )
 OF_TESTS: dict[str, Callable[[], list[Any]]] = {
     **OF_FAILOVER,
+    **{f"execute_session_state_failover_test.{name}": found.copy for name, found in OF_SESSIONS.items()},
+    **{f"execute_network_partition_test.{name}": found.copy for name, found in OF_PARTITIONS.items()},
     "delivery_test_config.option.concurrent_connections": lambda: [
         DeliverySeries.requested("full").connections
     ],

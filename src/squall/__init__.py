@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from squall.users.failures import ActionFailed, NoReply, WrongReply
     from squall.users.graphql import GraphQLUser
     from squall.users.socketio import SocketIOUser
+    from squall.users.state import Refused, Stale
     from squall.users.stomp import StompUser
     from squall.users.user import User
 
@@ -30,9 +31,11 @@ __all__ = [
     "LoadTester",
     "NoReply",
     "PerformanceMonitor",
+    "Refused",
     "RunRecord",
     "Scenario",
     "SocketIOUser",
+    "Stale",
     "StompUser",
     "User",
     "WrongReply",
@@ -51,10 +54,12 @@ __getattr__ = _moved.on_first_use(
         "LoadTester": "squall.api",
         "NoReply": "squall.users.failures",
         "PerformanceMonitor": "squall.runner.performance_monitor",
+        "Refused": "squall.users.state",
         "RunRecord": "squall.record.run",
         "Scenario": "squall.scenario.models",
         "SocketIOUser": "squall.users.socketio",
         "StompUser": "squall.users.stomp",
+        "Stale": "squall.users.state",
         "User": "squall.users.user",
         "WrongReply": "squall.users.failures",
         "load_scenario": "squall.scenario.loader",

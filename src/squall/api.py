@@ -107,7 +107,9 @@ from squall.series.ordering import (
     execute_message_ordering_test,
     execute_message_ordering_tests,
 )
+from squall.series.partition import execute_network_partition_test
 from squall.series.scaling import LevelResult, ScalingLevel, ScalingResult, execute_scaling_test
+from squall.series.sessions import execute_session_state_failover_test
 from squall.units import parse_duration_s
 from squall.verdict.expressions import problems
 from squall.verdict.levels import LatencyGrowth
@@ -455,6 +457,8 @@ class LoadTester(FailoverSteps):
     execute_message_ordering_tests = staticmethod(execute_message_ordering_tests)
     execute_acknowledgment_test = staticmethod(execute_acknowledgment_test)
     execute_failover_test = staticmethod(execute_failover_test)
+    execute_session_state_failover_test = staticmethod(execute_session_state_failover_test)
+    execute_network_partition_test = staticmethod(execute_network_partition_test)
     execute_acknowledment_test = execute_acknowledgment_test
     """Another spelling of the same name."""
 

@@ -108,7 +108,7 @@ drop a connection on which nothing arrives for so long, pings included, as in 2s
 keep trying if no connection succeeds, for a service that is starting
 The traffic
     --exchange NAME | exchange.kind | echo | \
-echo, idle, push, ack, acked_push, room or relay; request, steps and user need a file
+echo, idle, push, ack, acked_push, room or relay; request, steps, state and user need a file
     --data FILE | data.file | | CSV file with a row for each session: {column} in URL and headers, self.data of a user
     --on-error NAME | exchange.on_error | stop | when the code of a user raises: stop the run, or count it
     --rate RATE | traffic.rate | 1/s | messages per second and connection

@@ -6,6 +6,7 @@ Its file has one JSON object per line, in any order. All times are nanoseconds o
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from operator import attrgetter
@@ -86,6 +87,14 @@ class History:
 def encode(entry: Operation | Partition) -> bytes:
     """Its line in a file."""
     return msgspec.json.encode(entry) + b"\n"
+
+
+def by_key(operations: Iterable[Operation]) -> dict[str | int, list[Operation]]:
+    """The operations of each key."""
+    keys = defaultdict(list)
+    for each in operations:
+        keys[each.key].append(each)
+    return keys
 
 
 def parse(lines: Iterable[bytes]) -> History:

@@ -50,7 +50,7 @@ class WorkerUsers:
         for index, population in enumerate(scenario.populations):
             exchange, rate_hz = population.exchange, population.traffic.mean_rate
             if isinstance(exchange, UserKind):
-                self.classes[index] = runnable_class(exchange.user_class)
+                self.classes[index] = runnable_class(exchange)
                 self.groups[index] = Group(
                     scenario=scenario,
                     settings=exchange,

@@ -421,7 +421,7 @@ def check_functions(scenario: Scenario) -> None:
         if isinstance(population.exchange, UserKind):
             from squall.users.loading import runnable_class
 
-            runnable_class(population.exchange.user_class)
+            runnable_class(population.exchange)
 
 
 def check_tls(scenario: Scenario) -> None:

@@ -236,10 +236,10 @@ number of the attempt, from 1.
 GENERATED_ONCE: Final = ("session", "now_ms")
 """Those that are known before there is a message."""
 
-WRITTEN_OUT: Final = ("send", "join", "variables")
+WRITTEN_OUT: Final = ("send", "join", "write", "read", "health", "variables")
 """The templates of an exchange or of a step: settings that are sent with data filled in."""
 
-CONDITIONS: Final = ("correct", "foreign", "expect", "refuse", "joined", "refused")
+CONDITIONS: Final = ("correct", "foreign", "expect", "refuse", "joined", "refused", "stale", "healthy")
 """Those that are lists of conditions; data are filled in there, too."""
 
 TEMPLATED: Final = WRITTEN_OUT + CONDITIONS

@@ -26,6 +26,7 @@ from squall.scenario.exchange_base import (
     payload_in_words,
 )
 from squall.scenario.quantities import Count, Duration, Share
+from squall.scenario.state import StateExchange
 from squall.scenario.steps import StepsExchange
 from squall.scenario.user_exchange import UserExchange
 from squall.units import format_duration
@@ -382,6 +383,7 @@ _Kinds = (
     | RelayExchange
     | UserExchange
     | StepsExchange
+    | StateExchange
 )
 
 Exchange = Annotated[_Kinds, Field(discriminator="kind")]

@@ -18,6 +18,8 @@ SERIES: Final = {
     "ordering": "Test whether messages arrive in order, with one pattern of sending after another.",
     "acks": "Test acknowledgements: messages are lost, delayed and left unanswered on purpose, and must be sent again.",
     "failover": "Test how a cluster recovers: nodes and load balancers fail under load, in five scenarios.",
+    "sessions": "Test whether sessions keep their state when a node restarts, is cut off or crashes.",
+    "partition": "Test a cluster in network partitions: split brain, lost writes, stale reads, healing.",
     "compare": "Test whether a new version is slower than the old one: two URLs, stored runs, or a baseline.",
 }
 """The module has the test's name, and defines the class as `SERIES`."""

@@ -7,9 +7,11 @@ from pathlib import Path
 
 from squall.errors import ScenarioError, UserCodeError
 from squall.scenario.scripts import load_module, only_user_class
-from squall.scenario.user_exchange import split_script
+from squall.scenario.state import StateExchange
+from squall.scenario.user_exchange import UserKind, split_script
 from squall.users.codecs import Codec
 from squall.users.places import SCRIPTS
+from squall.users.state_clients import with_workload
 from squall.users.user import User
 
 _ASYNC = ("prepare", "handshake", "run", "on_stop")
@@ -41,9 +43,12 @@ def user_class(script: str) -> type[User]:
     return found
 
 
-def runnable_class(script: str) -> type[User]:
+def runnable_class(exchange: UserKind) -> type[User]:
     """The class, for a load test. Raises like `user_class`, and if it has no `run`."""
+    script = exchange.user_class
     found = user_class(script)
+    if isinstance(exchange, StateExchange):
+        return with_workload(found, exchange)
     if found.run is User.run:
         raise UserCodeError(
             f"{Path(split_script(script)[0]).name}: {found.__name__} has no `async def run(self)`"

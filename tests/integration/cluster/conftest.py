@@ -13,7 +13,7 @@ import pytest
 from squall.cluster.bundled.nginx import find_nginx
 from squall.errors import EnvironmentFailure
 
-_MARK = "SQUALL_TEST_CLUSTER"
+_MARK = "TEST_CLUSTER_MARK"
 END_MAX_S = 10.0
 
 

@@ -150,7 +150,7 @@ def test_a_partition_as_the_fault_of_a_run(tmp_path: Path, own: Message, stops: 
             }
             (tmp_path / "s.json").write_text(json.dumps(scenario))
             process = await asyncio.create_subprocess_exec(
-                *("env", "-uSQUALL_TEST_CLUSTER", sys.executable, "-m", "squall", "run", "s.json"),
+                *(sys.executable, "-m", "squall", "run", "s.json"),
                 cwd=tmp_path,
                 stdout=asyncio.subprocess.PIPE,
                 stderr=asyncio.subprocess.STDOUT,

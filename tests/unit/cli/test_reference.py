@@ -32,7 +32,8 @@ def test_the_flags_are_those_of_all_commands_that_take_them() -> None:
     text = reference_markdown()
     heading = next(line for line in text.splitlines() if line.startswith("## Flags of "))
     assert re.findall(r"`(\w+)`", heading) == [
-        "run", "echo", "connect", "scaling", "capacity", "delivery", "ordering", "acks", "failover", "compare", "plan",
+        "run", "echo", "connect", "scaling", "capacity", "delivery", "ordering", "acks", "failover", "sessions", "partition",
+        "compare", "plan",
     ]  # fmt: skip
 
 
@@ -44,4 +45,4 @@ def test_flags_that_a_command_refuses_are_named() -> None:
 def test_every_exchange_is_named() -> None:
     row = next(line for line in reference_markdown().splitlines() if line.startswith("| `--exchange "))
     assert {*re.findall(r"\w+", row)} >= {*EXCHANGES}
-    assert row.endswith("; request, steps and user need a file | `echo` |")
+    assert row.endswith("; request, steps, state and user need a file | `echo` |")

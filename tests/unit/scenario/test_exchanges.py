@@ -49,6 +49,7 @@ def test_the_facts_of_each_kind() -> None:
         "relay": (True, False, "", None),
         "user": (True, False, "", None),
         "steps": (True, False, "", None),
+        "state": (True, False, "", None),
     }
 
 
