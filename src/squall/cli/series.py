@@ -203,7 +203,7 @@ class Progress:
     def planned(self, scenarios: Sequence[Scenario]) -> None:
         """Called with all runs before the first one starts."""
         if not self._test.is_one_run and not self._test.is_search:
-            held = duration(sum(each.load.hold for each in scenarios))
+            held = _hold_text(*scenarios)
             steps = (
                 f"{len(scenarios)} {self._test.step}{'s, one after another' if len(scenarios) > 1 else ''}"
             )
@@ -219,7 +219,7 @@ class Progress:
             self._state.tell(f"warning: {warning}")
         if not self._test.is_one_run:
             load = scenario.load
-            self._state.tell(f"{scenario.name}: {load.connections:,} connections for {duration(load.hold)}")
+            self._state.tell(f"{scenario.name}: {load.connections:,} connections for {_hold_text(scenario)}")
         return [view_of(self._state, scenario), *self._others]
 
     def finished(self, scenario: Scenario, result: StepResult, run: RunResult) -> None:
@@ -232,3 +232,8 @@ class Progress:
         if run.error is not None:
             self._state.complain(run.error.message, run.error.hint)
         self._state.tell(f"{scenario.name}: {result.outcome}")
+
+
+def _hold_text(*scenarios: Scenario) -> str:
+    may_end_early = any(each.load.end_on_recovery for each in scenarios)
+    return ("at most " if may_end_early else "") + duration(sum(each.load.hold for each in scenarios))

@@ -6,7 +6,8 @@ taken earlier, and so does the first message from which on a silent one answered
 response time.
 
 - **Detection**: the median time until a connection was noticed as lost, over those lost before service was back.
-- **Missing**: the largest share of the connections before that was missing at one moment, exact to 10 ms.
+- **Missing**: the largest share of the connections before that was missing at one moment, exact to 10 ms. Silent
+  connections are all missing at time zero, though clients notice and replace them one by one.
 - **Recovery**: connections and deliveries are back within `SHARE` of before, and the p95 is at most as much above it, or
   `SLACK_MS`: in one second, and on average over the `STEADY_S` seconds that begin with it, in none of which connections
   are missing again. It is the end of that second.
@@ -63,6 +64,7 @@ class ServedSecond:
     delivered: int
     response_p95_ms: float | None
     connects_failed: int = 0
+    lost_silent: int = 0
 
 
 class Failovers(Follower):
@@ -185,6 +187,7 @@ class _Watched:
         back = None if before is None else _back(seconds, before, zero_s)
         until_s = seconds[-1].end_s if back is None and seconds else zero_s if back is None else back.end_s
         lost = [change for change in changes if change.lost and zero_s <= change.at_s <= until_s]
+        silent = sum(each.lost_silent for each in seconds if each.end_s <= until_s)
         held_before = min((each.held for each in self.before), default=0)
         return replace(
             self.found,
@@ -198,7 +201,7 @@ class _Watched:
             reconnected_s=_reconnected_after(changes, lost[-1], zero_s) if lost else None,
             connects_peak_hz=_peak_connects(changes),
             still_missing=max(0, held_before - seconds[-1].held) if seconds else 0,
-            missing_most=_missing_most(self.held, changes, before),
+            missing_most=_missing_most(self.held, silent, changes, before),
             recovery_s=None if back is None else back.end_s - zero_s,
             interruption_s=_longest_interruption(seconds),
             watched_s=max(0.0, seconds[-1].end_s - zero_s) if seconds else 0.0,
@@ -231,6 +234,12 @@ def _served(interval: Interval, totals: Totals, since_ns: int) -> ServedSecond:
         delivered=delivered,
         response_p95_ms=milliseconds(response.quantile_ns(0.95)),
         connects_failed=sum(cell.failed for cell in interval.connections),
+        lost_silent=sum(
+            count
+            for cell in interval.connections
+            for failure, count in cell.troubles
+            if failure.kind == "silent"
+        ),
     )
 
 
@@ -290,13 +299,14 @@ def _peak_connects(changes: Iterable[ConnectionChange]) -> int:
 
 
 def _missing_most(
-    held: int, changes: Iterable[ConnectionChange], before: ServiceLevel | None
+    held: int, silent: int, changes: Iterable[ConnectionChange], before: ServiceLevel | None
 ) -> float | None:
     """From the connections held before the fault, and every change since."""
     if before is None or not before.connections:
         return None
     steps = accumulate((change.opened - change.ended for change in changes), initial=held)
-    return max(0.0, 1 - min(steps) / before.connections)
+    fewest = min(*steps, max(0, held - silent))
+    return max(0.0, 1 - fewest / before.connections)
 
 
 def _longest_interruption(seconds: Iterable[ServedSecond]) -> float:

@@ -14,7 +14,7 @@ from squall.record.run import RunRecord
 from squall.record.verdicts import Judgement
 from squall.reports.document import Block, Column, Folded, Sentences, table_of
 from squall.reports.wording import sorted_judgements
-from squall.statistics.formatting import NOT_MEASURED, megabytes, milliseconds, percent, plain, rate
+from squall.statistics.formatting import NOT_MEASURED, duration, megabytes, milliseconds, percent, plain, rate
 from squall.units import counted
 from squall.verdict.expressions import parse
 
@@ -53,6 +53,8 @@ def judged_figure(judged: Judgement) -> str:
         words = judged.bound.partition(" (")[0]
         if " ms" in words:
             return milliseconds(judged.figure)
+        if words.endswith((" s", " min")):
+            return duration(judged.figure)
         return percent(judged.figure) if "%" in words or "planned level" in words else plain(judged.figure)
     try:
         bound = parse(judged.name, judged.bound)

@@ -147,7 +147,7 @@ def fault_of(
 _BY_SCALE: Final[dict[Scale, dict[str, Any]]] = {
     "full": {"size": (10_000, 5000.0), "baseline_s": 15.0},
     "standard": {"size": (2000, 1000.0), "baseline_s": 10.0},
-    "smoke": {"size": (300, 300.0), "baseline_s": 5.0},
+    "smoke": {"size": (300, 300.0), "baseline_s": 4.5},
 }
 
 # --- results ---

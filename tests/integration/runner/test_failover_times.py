@@ -107,6 +107,7 @@ def test_the_times_agree_with_the_log_of_the_cluster(
     assert ordered_s - exact_s <= found.zero_s <= done_s + exact_s
     if kind in ("pause", "isolate"):
         assert SILENCE_S * 0.9 <= found.detection_s <= SILENCE_S + 0.5
+        assert found.missing_most == pytest.approx(found.lost / found.before.connections)
     else:
         assert found.detection_s < 0.2
 
