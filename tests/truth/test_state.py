@@ -76,6 +76,36 @@ def test_each_spoiled_session_is_counted_and_no_token_is_stored(tmp_path: Path) 
     assert [token for token in tokens if token.encode() in stored] == []
 
 
+@pytest.mark.parametrize(
+    ("statement", "code"),
+    [
+        ("raise ValueError(value)", ExitCode.USER_CODE),
+        (
+            "history = Path(self.scenario.outputs.out, 'history.jsonl'); history.unlink(); history.symlink_to('no/disk')",
+            ExitCode.ENVIRONMENT,
+        ),
+    ],
+)
+def test_an_error_ends_the_run_and_quotes_no_token(tmp_path: Path, statement: str, code: ExitCode) -> None:
+    script = tmp_path / "broken.py"
+    script.write_text(
+        "from pathlib import Path\nfrom squall import User\nclass Broken(User):\n"
+        f"  async def read(self, key): pass\n  async def write(self, key, value): {statement}\n"
+    )
+
+    async def run() -> Any:
+        async with Shop(tmp_path).running() as found:
+            return await LoadTester.execute_session_state_failover_test(
+                scenario=script, connections=3, out=tmp_path / "out", **found
+            )
+
+    result = asyncio.run(run())
+    assert (result.exit_code, result.outcome) == (code, "warning")
+    stored = b"".join(file.read_bytes() for file in (tmp_path / "out").rglob("*") if file.is_file())
+    assert (b"': '***'" in stored) == (code == ExitCode.USER_CODE)
+    assert not re.search(rb"-[0-9a-f]{24}", stored)
+
+
 def test_the_script_of_the_how_to_records_what_the_service_did(tmp_path: Path) -> None:
     script, shop = tmp_path / "cart.py", Shop(tmp_path)
     script.write_text(re.findall(r"```python\n(.*?)```", HOW_TO.read_text(), re.DOTALL)[0])

@@ -99,6 +99,13 @@ class Command(Block):
 
 
 @dataclass(frozen=True)
+class Drawing(Block):
+    """Lines in a fixed-width font, which keep their spaces."""
+
+    lines: Sequence[str]
+
+
+@dataclass(frozen=True)
 class Picture(Block):
     """A chart with its file name."""
 
@@ -219,7 +226,7 @@ def text_lines(block: Block, room: int | None = None) -> list[str]:
     if isinstance(block, Folded | Command):
         line = block.summary if isinstance(block, Folded) else block.text
         return [line] if room is None else _wrapped([line], room)
-    return []
+    return list(block.lines) if isinstance(block, Drawing) else []
 
 
 def visible(line: str) -> str:
@@ -335,6 +342,8 @@ def _markdown(block: Block, pictures: Mapping[str, str], title: str) -> str:
         )
     if isinstance(block, Command) and block.text:
         return f"```sh\n{block.text}\n```"
+    if isinstance(block, Drawing):
+        return "\n".join(f"    {visible(line)}" for line in block.lines)
     if isinstance(block, Picture) and block.name in pictures:
         return f"![{_cell(block.chart.title)}]({pictures[block.name]})"
     return ""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from html import escape
 from types import MappingProxyType
 from urllib.parse import quote
 
@@ -19,6 +20,7 @@ from squall.reports.content import run_method
 from squall.reports.document import (
     Block,
     Command,
+    Drawing,
     Facts,
     Findings,
     Folded,
@@ -27,6 +29,7 @@ from squall.reports.document import (
     RunLink,
     Sentences,
     Table,
+    visible,
 )
 from squall.reports.html_page import bullets, framed, section, series_data, table, text
 
@@ -91,6 +94,8 @@ def _block(block: Block) -> str:
             return f"<details><summary>{text(block.summary)}</summary>{blocks_html(block.blocks)}</details>"
         case Command() if block.text:
             return f"<pre><code>{text(block.text)}</code></pre>"
+        case Drawing():
+            return "<pre><code>" + escape("\n".join(map(visible, block.lines))) + "</code></pre>"
         case Picture():
             return figure(block.chart, f"{block.name}-0")
     return ""

@@ -22,8 +22,7 @@ from squall.consistency.drawing import draw
 from squall.consistency.history import FILE, Operation, Partition, encode
 from squall.consistency.partitions import partitions_of
 from squall.errors import PlanError
-from squall.reports.document import Block, Column, Picture, Section, Sentences, table_of
-from squall.reports.document import Command as Monospaced
+from squall.reports.document import Block, Column, Drawing, Picture, Section, Sentences, table_of
 from squall.scale import Scale
 from squall.scenario.state import FINAL_READS_S
 from squall.series.base import Command, FinishedStep, SeriesResult, Step, StepResult, Target, figure_of, holds
@@ -277,7 +276,7 @@ class PartitionSeries(StateSeries[PartitionScenario, PartitionResult, PartitionS
                 partition=partition,
                 checked=checked,
                 is_verified=bool(holds(judged, IN_EFFECT)),
-                reads_hz=self.rates_hz[1],
+                reads_hz=0 if step.summary.verdict.stopped_by else self.rates_hz[1],
             )
             judged += run.judgements(with_health=any(each.op == "health" for each in operations))
             if not history.is_truncated:
@@ -320,14 +319,13 @@ class PartitionSeries(StateSeries[PartitionScenario, PartitionResult, PartitionS
                 *([_picture(each, *each.partition_s)] if each.partition_s else []),
             ]
             sides = table_of("During the partition", _SIDE_COLUMNS, each.sides, whole=True)
-            title, drawings = f"{each.scenario}: counter-examples", each.counter_examples
             sections += [
                 Section(title=each.scenario, blocks=blocks),
                 Section(title=f"{each.scenario}: sides", blocks=[sides]),
                 Section(
-                    title=title, blocks=[Monospaced("\n".join(lines), brief=False) for lines in drawings]
+                    title=f"{each.scenario}: counter-examples",
+                    blocks=list(map(Drawing, each.counter_examples)),
                 ),
-                *(Section(title=title, blocks=[Sentences(lines)], on_pages=False) for lines in drawings),
             ]
         return sections
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import secrets
-from collections import Counter
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
@@ -12,7 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 import msgspec
 
-from squall.errors import ExitCode, PlanError, strongest
+from squall.errors import ExitCode, PlanError, ScenarioError, StoreError, strongest
 from squall.record.verdicts import Judgement
 from squall.reports.document import Column, Table, table_of
 from squall.series.base import FinishedStep, R, S, Series, Step, T, Target, holds, ramps
@@ -176,6 +175,10 @@ def history_of(step: FinishedStep[Any]) -> History:
             return parse(lines)
     except FileNotFoundError:
         return History([])
+    except ScenarioError as error:
+        raise StoreError(
+            f"{step.folder / FILE} is damaged: {error.message}", hint="was the disk full?"
+        ) from None
     except OSError as error:
         raise store_failure(error, step.folder / FILE) from None
 
@@ -192,7 +195,7 @@ def judge_setup(
     words = f"{served:,} of {planned:,} had a correct reply"
     if operations and not served:
         words += "; check exchange.id_field and exchange.correct"
-    is_cut_short = bool(step.summary.verdict.stopped_by) and bool(operations)
+    is_cut_short = bool(step.summary.verdict.stopped_by)
     share = Estimate(served / planned, 1 if is_cut_short else served / planned, words)
     down = [each for each in events if each.kind in (FAULT, NODE_DOWN) and each.node]
     took = Estimate.exact(len(down), ", ".join(sorted(each.node for each in down)))
@@ -216,10 +219,10 @@ def hints_of(operations: Sequence[Operation], nodes: Sequence[str] = ()) -> list
     answered = [each for each in operations if each.outcome == "ok"]
     if {each.value is None for each in answered if each.op == "read"} == {True}:
         hints.append("no read returned a value; if the service has one, check exchange.value_field")
-    named = Counter(each.node for each in answered)
-    if named[""]:
+    named = {each.node for each in answered}
+    if "" in named:
         hints.append("replies name no node; set exchange.node_field or target.node_header")
-    elif nodes and (others := named.keys() - set(nodes)):
+    elif nodes and (others := named - set(nodes)):
         hints.append(f"replies name the node {min(others)[:60]!r}, which is not in cluster.nodes")
     return hints
 

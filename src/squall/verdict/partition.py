@@ -63,7 +63,7 @@ class PartitionRun:
     checked: Result
     is_verified: bool
     reads_hz: float
-    """As planned."""
+    """As planned; 0 if the run was stopped early."""
 
     @cached_property
     def end_ns(self) -> int:
@@ -95,7 +95,7 @@ class PartitionRun:
         return Side(
             nodes=nodes,
             has_quorum=nodes[0] not in self.partition.without_quorum,
-            clients=len({each.client for each in its}),
+            clients=len({each.client for each in its if each.op != "health"}),
             writes_attempted=len(writes),
             writes_acknowledged=sum(each.outcome == "ok" and each.latest_ns < end_ns for each in writes),
             writes_refused=sum(each.outcome == "failed" for each in writes),

@@ -12,7 +12,8 @@ import msgspec
 import pytest
 
 from squall.record.run import RunHeader
-from squall.reports.document_html import html_of
+from squall.reports.document import Drawing
+from squall.reports.document_html import blocks_html, html_of
 from squall.series.scaling import ScalingResult, ScalingSeries
 from unit.reports.reported import HEADER
 from unit.reports.test_html_report import Balanced
@@ -145,3 +146,7 @@ def test_an_average_without_an_interval_is_drawn_and_told_as_a_point() -> None:
         short, performance=msgspec.structs.replace(short.performance, average_latency=None)
     )
     assert "not measured" in page(FULL.combine([unmeasured]))
+
+
+def test_a_drawing_keeps_its_lines_and_spaces() -> None:
+    assert "|--|  &lt;b&gt;\n    |--&gt;" in blocks_html([Drawing(["|--|  <b>", "    |-->"])])
