@@ -334,6 +334,20 @@ def test_users_that_still_wait_at_the_end_are_reported(run: Run) -> None:
     assert (ran.code, outcomes(ran, "actions", "hang")) == (99, {"count": 1, "failed": 1})
 
 
+def test_frequent_alarms_of_the_watchdog_do_no_harm(run: Run) -> None:
+    """As on a busy machine, the next alarm is due before the handler of the last has ended."""
+    code = """
+        import signal, squall.users.watchdog as watchdog
+        signal.setitimer = lambda which, *times, real=signal.setitimer: real(which, *(t and 0.0005 for t in times))
+        watchdog.call_place = lambda frame, real=watchdog.call_place: time.sleep(0.002) or real(frame)
+        async def run(self):
+            async for _ in self.every("100ms"):
+                time.sleep(0.002)
+                await self.ask({"op": "say"})
+    """
+    assert run(code, hold=1).code == 0
+
+
 def test_a_blocking_call_and_a_run_that_returns_at_once_are_named(run: Run) -> None:
     code = """
         async def run(self):

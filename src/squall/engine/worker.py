@@ -316,7 +316,7 @@ class Worker:
             while (self._reported + 1) * _SECOND_NS <= self._now_ns():
                 self._report(final=False)
             gc.collect(0)
-            self._setup.users.collect_garbage()
+            self._setup.users.collect_garbage(len(self._session_manager.sessions))
 
     def _report(self, *, final: bool) -> None:
         """Send the changes since the last report."""

@@ -34,6 +34,10 @@ if TYPE_CHECKING:
     from squall.users.rooms import Member
     from squall.users.user import User
 
+_COLLECT_S = 0.02
+_BLOCKS_PER_USER = 300
+"""About three times the memory blocks of a simple user."""
+
 
 class WorkerUsers:
     """See the module. `classes` and `groups` are by population, and empty in a run without users."""
@@ -76,12 +80,14 @@ class WorkerUsers:
         self._watchdog = Watchdog(self.counters.count_blocked, stop_run)
         if self.classes:
             self._watchdog.start()
+            self._collect_young()
             warnings.showwarning = self._on_warning  # type: ignore[assignment] # it is called by position
 
     async def close(self, sessions: Iterable[Session]) -> None:
         """Stop the users that still run, as after an error."""
         try:
             if self.classes:
+                self._collecting.cancel()
                 for session in sessions:
                     if isinstance(session, UserSession):
                         session.stop_user(is_drained=False)
@@ -127,8 +133,13 @@ class WorkerUsers:
         if any(group.settings.on_error == "stop" for group in self.groups.values()):
             self.stop_run(UserCodeError(text, hint=hint))
 
-    def collect_garbage(self) -> None:
-        """Users leave cycles. A full collection stops the loop, so it runs only when the objects have doubled."""
-        if self.classes and sys.getallocatedblocks() > 2 * self._live_blocks:
+    def collect_garbage(self, sessions: int) -> None:
+        """Users leave cycles. A full collection stops the loop, so it waits for far more objects than they need."""
+        if self.classes and sys.getallocatedblocks() > 2 * self._live_blocks + _BLOCKS_PER_USER * sessions:
             gc.collect()
             self._live_blocks = sys.getallocatedblocks()
+
+    def _collect_young(self) -> None:
+        """Often and briefly: the new objects of a whole second would delay the pacer by milliseconds."""
+        gc.collect(0)
+        self._collecting = asyncio.get_running_loop().call_later(_COLLECT_S, self._collect_young)

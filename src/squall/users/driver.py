@@ -315,7 +315,9 @@ class Driver:
 def _first_match(waiting: list[Pending], message: Any, payload: bytes) -> Pending | None:
     """Remove and return the oldest that a message matches."""
     for each in waiting:
-        if matches(each.fields, message, payload) and matches(each.match, message, payload):
+        if matches(each.fields, message, payload) and (
+            each.match is None or matches(each.match, message, payload)
+        ):
             waiting.remove(each)
             return each
     return None

@@ -6,12 +6,12 @@ have a secret.
 
 from __future__ import annotations
 
-import inspect
 import linecache
 import re
 import sysconfig
 import traceback
 from collections.abc import Iterable
+from itertools import islice
 from pathlib import Path
 from types import FrameType
 from typing import Any, Final
@@ -25,10 +25,15 @@ SCRIPTS: Final[set[str]] = set()
 """The files of the loaded user classes: they are the user's code even if they are installed."""
 
 
+def is_squalls(frame: FrameType | None) -> bool:
+    """Whether a frame runs code of squall itself."""
+    return frame is not None and str(frame.f_globals.get("__name__")).startswith("squall.")
+
+
 def _is_users(frame: FrameType) -> bool:
     file = frame.f_code.co_filename
     is_library = file.startswith((_PYTHON, "<")) or "-packages/" in file or file.endswith(".pyx")
-    is_squall = file.startswith(_SQUALL) or frame.f_globals.get("__name__", "").startswith("squall.")
+    is_squall = file.startswith(_SQUALL) or is_squalls(frame)
     return not is_squall and (file in SCRIPTS or not is_library)
 
 
@@ -62,8 +67,9 @@ def users_frame(frame: FrameType | None) -> FrameType | None:
 
 def call_place(frame: FrameType) -> str:
     """The place of a frame, with the name of what it is calling, else its own: `chat.py:12: time.sleep()`."""
-    code, at = frame.f_code, inspect.getframeinfo(frame, context=0).positions
+    code = frame.f_code
+    _, _, column, _ = next(islice(code.co_positions(), max(0, frame.f_lasti) // 2, None))
     line = frame.f_lineno or code.co_firstlineno
-    text = linecache.getline(code.co_filename, line).encode()[(at and at.col_offset) or 0 :]
+    text = linecache.getline(code.co_filename, line).encode()[column:]
     called = re.match(rb"([\w.]+)\(", text)
     return f"{Path(code.co_filename).name}:{line}: {called[1].decode() if called else code.co_name}()"

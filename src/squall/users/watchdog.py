@@ -18,7 +18,7 @@ from typing import Final
 
 from squall.errors import UserCodeError
 from squall.record.users import BLOCKED_ADVICE
-from squall.users.places import call_place, users_frame
+from squall.users.places import call_place, is_squalls, users_frame
 
 STUCK_S: Final = 5.0
 _BEAT_S: Final = 0.01
@@ -44,41 +44,55 @@ class Watchdog:
         self._timer: asyncio.TimerHandle | None = None
         self._beat_s = self._cpu_s = 0.0
         self._limit_s = STUCK_S
+        self._in_user_code = 0
 
     def start(self) -> None:
         """Begin to watch the running loop."""
         is_main = threading.current_thread() is threading.main_thread()
         if is_main and signal.getsignal(signal.SIGALRM) == signal.SIG_DFL:
-            signal.signal(signal.SIGALRM, self._sample)
+            signal.signal(signal.SIGALRM, self._on_alarm)
             self._beat()
 
     def close(self) -> None:
         """Stop watching."""
         if self._timer is not None:
             self._timer.cancel()
+            self._timer = None
             signal.setitimer(signal.ITIMER_REAL, 0)
             signal.signal(signal.SIGALRM, signal.SIG_DFL)
 
     def _beat(self) -> None:
-        signal.setitimer(signal.ITIMER_REAL, 2 * _BEAT_S, _BEAT_S)
+        signal.setitimer(signal.ITIMER_REAL, 2 * _BEAT_S)
         now_s, cpu_s = time.monotonic(), time.thread_time()
         if self._samples:
-            [(place, samples)] = self._samples.most_common(1)
-            share = samples / self._samples.total()
+            seen, self._samples, self._in_user_code = self._samples, Counter(), 0
+            [(place, samples)] = seen.most_common(1)
+            blocked_s = (now_s - self._beat_s) * samples / seen.total()
             # One sample without CPU time may be a pause of the whole process; with it, it is a long call in C.
-            if place and share > 0.5 and (samples > 1 or cpu_s - self._cpu_s > _BLOCKED_S):
-                self._on_blocked(place, round((now_s - self._beat_s) * share * 1e9))
-            self._samples.clear()
+            is_certain = samples > 1 or cpu_s - self._cpu_s > _BLOCKED_S
+            if place and 2 * samples > seen.total() and blocked_s >= _BLOCKED_S and is_certain:
+                self._on_blocked(place, round(blocked_s * 1e9))
         self._beat_s, self._cpu_s = now_s, cpu_s
         self._timer = asyncio.get_running_loop().call_later(_BEAT_S, self._beat)
 
-    def _sample(self, _signal: int, running: FrameType | None) -> None:
+    def _on_alarm(self, _signal: int, running: FrameType | None) -> None:
+        try:
+            self._sample(running)
+        finally:
+            # Not a periodic timer: on a busy machine that would interrupt this handler with itself.
+            if self._timer is not None:
+                signal.setitimer(signal.ITIMER_REAL, _BEAT_S)
+
+    def _sample(self, running: FrameType | None) -> None:
         frame = users_frame(running)
         place = "" if frame is None else call_place(frame)
         # The lines of a loop in one function are one place.
-        place = next((each for each in self._samples if each.split(":")[::2] == place.split(":")[::2]), place)
-        self._samples[place] += 1
-        if frame is None or self._samples[place] < 2 or time.monotonic() - self._beat_s < self._limit_s:
+        known = list(self._samples)
+        place = next((each for each in known if each.split(":")[::2] == place.split(":")[::2]), place)
+        # An overloaded worker spends its time in calls such as `ask`: that is not the script's fault.
+        self._samples["" if is_squalls(running) else place] += 1
+        self._in_user_code += frame is not None
+        if frame is None or self._in_user_code < 3 or time.monotonic() - self._beat_s < self._limit_s:
             return
         self._limit_s = 0.0  # the other users are likely to do the same
         self._on_stuck(
