@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
+from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 from typing import Any, Final
@@ -15,7 +16,6 @@ from typing import Any, Final
 from benchmarks import report_hour
 from benchmarks.lab import Lab
 from benchmarks.rows import CouldNotRun, Part, Row, judged, span
-from squall.fleet.inline import InlineFleet
 from squall.reports.data_files import write_time_series
 from squall.runner.bundled_service import serve
 from squall.series.compare import execute_comparison
@@ -38,48 +38,45 @@ _LOAD: Final[dict[str, Any]] = {
 
 
 def hits_and_false_alarms(lab: Lab) -> Part:
-    """Ten comparisons of 22 ms with 20 ms, and twenty of one service with itself."""
+    """Ten comparisons each of 110 ms with 100 ms and of 22 ms with 20 ms, and twenty of one service with itself."""
     rounds = 1 if lab.quick else 10
-    with serve(bugs=["delay:1:0.020"]) as old, serve(bugs=["delay:1:0.022"]) as slower:
-        urls = [slower.url, old.url, old.url] * rounds
-        with ProcessPoolExecutor(6) as pool:
-            found = list(
-                pool.map(_compared, urls, [old.url] * len(urls), [lab.fresh("compare") for _ in urls])
-            )
-    changed, same = found[::3], found[1::3] + found[2::3]
-    hits = sum(each.truth == "failed" for each in changed)
+    with ExitStack() as stack:
+        urls = {
+            ms: stack.enter_context(serve(bugs=[f"delay:1:{ms / 1000}"])).url for ms in (20, 22, 100, 110)
+        }
+        new, old = ([urls[ms] for ms in side] * rounds for side in ((110, 22, 20, 20), (100, 20, 20, 20)))
+        with ProcessPoolExecutor(2) as pool:
+            found = list(pool.map(_compared, new, old, [lab.fresh("compare") for _ in new]))
+    rows = []
+    for ms, changed in ((100, found[::4]), (20, found[1::4])):
+        hits = sum(each.truth == "failed" for each in changed)
+        verdict = judged(hits / rounds, 0.9, at_most=False)
+        rows.append(_row(f"+10 % of {ms} ms found", hits, changed, "≥ 9 of 10", verdict))
+    same = found[2::4] + found[3::4]
     claims = sum(any(change.result in ("worse", "better") for change in each.changes) for each in same)
-    rows = [
-        Row(
-            what="compare: +10 % found",
-            measured=f"{hits} of {len(changed)}",
-            bound="≥ 9 of 10",
-            verdict=judged(hits / rounds, 0.9, at_most=False),
-        ),
-        Row(
-            what="compare: claims about a service against itself",
-            measured=f"{claims} of {len(same)}",
-            bound="0",
-            verdict=judged(claims, 0),
-        ),
-    ]
+    rows.append(_row("claims about a service of 20 ms against itself", claims, same, "0", judged(claims, 0)))
     note = (
-        "The bundled service delays each reply by 20 ms, the slower one by 22 ms. A comparison has six pairs of runs, "
-        "each 2 s with 10 connections at 10 messages/s and the worker in the same process; six comparisons run at "
-        f"once. Ratios of p50: {_ratios(changed, 0)} for the slower service, {_ratios(same, 0)} for the same one; of "
-        f"p95: {_ratios(changed, 1)} and {_ratios(same, 1)}. An improvement counts as a claim, too. "
-        f"Unknown verdicts: {sum(each.truth == 'unknown' for each in found)}."
+        "The bundled service delays each reply. A comparison has six pairs of runs, each 2 s with 10 connections at "
+        "10 messages/s; two comparisons run at once. The spread is that of the estimated ratio of p50. An improvement "
+        f"counts as a claim, too. Unknown verdicts: {sum(each.truth == 'unknown' for each in found)}."
     )
     lab.say(note)
     return Part(rows=rows, notes=[note])
 
 
 def _compared(new: str, old: str, out: Path) -> Comparison:
-    return asyncio.run(execute_comparison(new, old, settle=0, out=out, fleet=InlineFleet, **_LOAD)).comparison
+    return asyncio.run(execute_comparison(new, old, settle=0, out=out, **_LOAD)).comparison
 
 
-def _ratios(found: list[Comparison], metric: int) -> str:
-    return span((each.changes[metric].ratio or 0 for each in found), 3)
+def _row(what: str, count: int, found: list[Comparison], bound: str, verdict: str) -> Row:
+    spread = span((each.changes[0].ratio or 0 for each in found), 3)
+    return Row(
+        what=f"compare: {what}",
+        measured=f"{count} of {len(found)}",
+        spread=spread,
+        bound=bound,
+        verdict=verdict,
+    )
 
 
 def of_twelve_stored_runs(lab: Lab) -> Part:
