@@ -23,6 +23,7 @@ from benchmarks import (
     capacity,
     capacity_search,
     checking,
+    comparison,
     cost,
     delivery_rate,
     failover,
@@ -47,7 +48,7 @@ from squall.errors import SquallError
 from squall.host.cpu_idle import CpuIdleInhibitor
 
 RESULTS: Final = Path(__file__).parents[1] / "docs" / "results" / "bench.md"
-ALLOWED_S: Final = 60 * 60
+ALLOWED_S: Final = 90 * 60
 INTERRUPTED: Final = 105
 
 
@@ -86,6 +87,8 @@ BENCHES: Final = {
     "checking": Bench(checking.of_a_minute, 40),
     "capacity": Bench(capacity_search.of_known_services, 220),
     "report": Bench(report.of_an_hour, 60),
+    "compare-stored": Bench(comparison.of_twelve_stored_runs, 30),
+    "compare": Bench(comparison.hits_and_false_alarms, 1500),
 }
 
 
