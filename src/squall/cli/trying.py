@@ -120,12 +120,19 @@ def _show(state: State, result: RunResult) -> int:
         state.stdout.flush()
         state.complain(result.error.message, result.error.hint)
         return result.exit_code
+    about_users = tuple(each.text for each in result.summary.users.problems)
+    for warning in result.verdict.validity.warnings:
+        if warning.startswith(about_users):
+            state.say(textwrap.fill(printable(f"WARNING: {warning}"), width, subsequent_indent="  "))
     not_passed = [each for each in result.verdict.judgements if each.required and each.truth != "passed"]
     failed = [each for each in not_passed if each.truth == "failed"]
     for each in failed or not_passed:
         text = "; ".join(filter(None, (f"{each.truth.upper()}: {each.evidence}", each.advice)))
         state.say(textwrap.fill(printable(text), width, subsequent_indent="  "))
     if not not_passed:
+        users = result.summary.users
+        if not (users.asks or users.actions):
+            state.say("WARNING: nothing was measured: no request or action ended. -d gives more time.")
         state.say("OK: nothing failed. Thresholds and faults apply only to squall run.")
     if result.exit_code != ExitCode.INVALID:
         return result.exit_code

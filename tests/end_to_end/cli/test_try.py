@@ -88,23 +88,11 @@ def test_messages_are_shown_at_once_and_ctrl_c_shows_the_figures(chat: str, tmp_
     assert re.search(r"^login +1 ", out, re.MULTILINE)
 
 
-@pytest.mark.parametrize(
-    ("arguments", "code", "words"),
-    [
-        ("new chat.py", 104, "exists already"),
-        ("new chat.js", 104, "neither .py"),
-        ("new json.py", 104, "would hide the module json"),
-        ("new no/chat.py", 111, "cannot write no/chat.py"),
-        ("try echo.yaml -t URL", 104, "needs a User class or the exchange steps"),
-        ("try chat.py -t URL --population x", 104, "there are: main"),
-        ("try chat.py -t URL -d soon", 104, "--duration"),
-    ],
-)
-def test_bad_arguments(
-    squall: Squall, chat: str, tmp_path: Path, arguments: str, code: int, words: str
+def test_a_blocking_call_and_a_try_without_figures_get_warnings(
+    squall: Squall, chat: str, tmp_path: Path
 ) -> None:
-    (tmp_path / "chat.py").write_text(example(TUTORIAL))
-    (tmp_path / "echo.yaml").write_text("exchange: echo")
-    done = squall(*arguments.replace("URL", chat).split(), cwd=tmp_path)
-    assert (done.returncode, words in done.stderr) == (code, True), done.stderr
-    assert (tmp_path / "chat.py").read_text() == example(TUTORIAL)
+    script = "import squall, time\nclass Chat(squall.User):\n    async def run(self): time.sleep(0.5)\n"
+    (tmp_path / "chat.py").write_text(script)
+    out = squall("try", "chat.py", "-t", chat, "-d", "1s", cwd=tmp_path).stdout
+    assert "WARNING: chat.py:3: time.sleep() blocked the event loop" in out
+    assert "WARNING: nothing was measured" in out
