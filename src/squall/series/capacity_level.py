@@ -78,8 +78,13 @@ class Flow:
         return (self.due * (1 - lost_share) - self.delivered) / allowed
 
 
-def flow_in(intervals: Iterable[Interval], hold: Phase) -> Flow:
-    """What was due and what arrived in the seconds that end in the hold."""
+def flow_in(intervals: Iterable[Interval], hold: Phase, *, users: bool = False) -> Flow:
+    """What was due and what arrived in the seconds that end in the hold.
+
+    `users` wait for replies, and their messages are counted only once they send them. What was due beyond that follows from
+    how fast they fall behind their schedule.
+    """
+    lags: list[tuple[int, float]] = []
     due = delivered = pushed = length_ns = before_ns = 0
     for each in intervals:
         if hold.start_ns < each.at_ns and (hold.end_ns is None or each.at_ns <= hold.end_ns):
@@ -87,7 +92,13 @@ def flow_in(intervals: Iterable[Interval], hold: Phase) -> Flow:
             delivered += sum(cell.delivered for cell in each.messages)
             pushed += sum(cell.pushed for cell in each.connections)
             length_ns += each.at_ns - before_ns
+            if sent := [cell.lag for cell in each.messages if cell.lag is not None and cell.lag.count]:
+                lags.append((each.at_ns, sum(lag.sum_ns for lag in sent) / sum(lag.count for lag in sent)))
         before_ns = each.at_ns
+    if users and len(lags) > 1:
+        (start_ns, first_ns), (end_ns, last_ns) = lags[0], lags[-1]
+        pace = 1 - (last_ns - first_ns) / (end_ns - start_ns)
+        due = round(due / min(1.0, max(0.01, pace)))
     return Flow(due, delivered, pushed, length_ns / 1e9)
 
 
@@ -99,7 +110,9 @@ def read_level(step: FinishedStep[int]) -> CapacityLevel:
     hold = next((phase for phase in record.phases if phase.name == "hold"), None)
     if hold is None:
         return judge_level(step, None, Flow())
-    return judge_level(step, connections_held(record.intervals, hold), flow_in(record.intervals, hold))
+    users = any(each.exchange.runs_users for each in step.scenario.populations)
+    flow = flow_in(record.intervals, hold, users=users)
+    return judge_level(step, connections_held(record.intervals, hold), flow)
 
 
 def judge_level(step: FinishedStep[int], held: tuple[int, int] | None, flow: Flow) -> CapacityLevel:

@@ -81,6 +81,12 @@ def test_what_arrives_after_the_hold_does_not_count() -> None:
     assert flow_in(seconds, phase(1, "hold", "sustained", 1, 3)) == Flow(due=220, delivered=200, seconds=2)
 
 
+@pytest.mark.parametrize(("later_ms", "due"), [(0, 300), (500, 600)])
+def test_users_that_fall_behind_their_schedule_had_more_due_than_they_sent(later_ms: int, due: int) -> None:
+    seconds = [second(at, messages(100, lag_ms=[1 + later_ms * at])) for at in range(3)]
+    assert flow_in(seconds, phase(1, "hold", "sustained", 0, 3), users=True).due == due
+
+
 def test_loss_that_the_scenario_allows_is_no_backlog() -> None:
     lost = messages(5, delivered=0, lost=5)
     assert level(lost, flow=BEHIND, delivery={"integrity": False}).state == "held"
