@@ -86,6 +86,7 @@ from squall.series.acks import (
     PartResult,
     execute_acknowledgment_test,
 )
+from squall.series.capacity import CapacityResult, execute_capacity_test
 from squall.series.compare import execute_comparison
 from squall.series.delivery import (
     DeliveryGuaranteeResult,
@@ -117,6 +118,7 @@ from squall.verdict.levels import LatencyGrowth
 __all__ = [
     "AcknowledgmentResult",
     "AlertThresholds",
+    "CapacityResult",
     "ConnectionManager",
     "DeliveryGuaranteeResult",
     "DeliverySuccess",
@@ -451,6 +453,7 @@ class LoadTester(FailoverSteps):
         )
 
     execute_comparison = staticmethod(execute_comparison)
+    execute_capacity_test = staticmethod(execute_capacity_test)
     execute_scaling_test = staticmethod(execute_scaling_test)
     execute_delivery_guarantee_test = staticmethod(execute_delivery_guarantee_test)
     execute_message_ordering_test = staticmethod(execute_message_ordering_test)

@@ -13,6 +13,7 @@ from squall.cli.flags import FLAGS, one_value, parameter_of, with_flags
 from squall.cli.help import Command
 from squall.cli.state import State
 from squall.errors import EnvironmentFailure, ScenarioError
+from squall.reports.document import printable
 from squall.scale import SCALES, Scale
 from squall.series.base import Series, StepResult
 from squall.series.catalogue import SERIES, series_named
@@ -202,7 +203,11 @@ class Progress:
 
     def planned(self, scenarios: Sequence[Scenario]) -> None:
         """Called with all runs before the first one starts."""
-        if not self._test.is_one_run and not self._test.is_search:
+        if self._test.is_search:
+            self._state.tell(
+                f"a search takes about 15 runs, each with {_hold_text(*scenarios)} of load, warm-up included"
+            )
+        elif not self._test.is_one_run:
             held = _hold_text(*scenarios)
             steps = (
                 f"{len(scenarios)} {self._test.step}{'s, one after another' if len(scenarios) > 1 else ''}"
@@ -231,7 +236,8 @@ class Progress:
             return
         if run.error is not None:
             self._state.complain(run.error.message, run.error.hint)
-        self._state.tell(f"{scenario.name}: {result.outcome}")
+        why = f": {printable(result.why[0])}" if self._test.is_search and result.why else ""
+        self._state.tell(f"{scenario.name}: {result.outcome}{why}")
 
 
 def _hold_text(*scenarios: Scenario) -> str:

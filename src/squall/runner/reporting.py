@@ -14,7 +14,7 @@ import msgspec
 
 from squall.charts.svg import svg_file
 from squall.findings.failover import Failovers
-from squall.findings.growth import Growths
+from squall.findings.growth import POINTS_MIN, Growths
 from squall.findings.outages import Outages, Recoveries
 from squall.metrics.summary import summarise
 from squall.metrics.summary_document import Summary
@@ -103,7 +103,10 @@ def summary_of(record: RunRecord, folder: Path) -> Summary:
     """The summary of the run in `folder` with this record."""
     if record.complete:
         try:
-            return msgspec.json.decode((folder / SUMMARY_FILE).read_bytes(), type=Summary)
+            summary = msgspec.json.decode((folder / SUMMARY_FILE).read_bytes(), type=Summary)
+            # Version 0.1 wrote no growth.
+            if summary.growth is not None or (summary.duration_s or 0) < 60 * POINTS_MIN:
+                return summary
         except (OSError, msgspec.DecodeError):
             pass  # deleted, or from another version
     return summarise(record.header, record.phases, totals_of(record), record.verdict)

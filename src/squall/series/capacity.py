@@ -133,7 +133,7 @@ class CapacitySeries(Series[int, CapacityLevel, CapacityResult]):
         if not (are_counts and 1 <= self.start <= self.to <= CONNECTIONS_MAX):
             raise PlanError(
                 f"cannot search from {self.start!r} to {self.to!r} connections",
-                hint=f"--from and --to are whole numbers from 1 to {CONNECTIONS_MAX:,}, and --from is not above --to",
+                hint=f"give whole numbers with 1 <= --from <= --to <= {CONNECTIONS_MAX:,}; --scale sets the default of --to",
             )
         if self.duration_s < HOLD_MIN_S:
             raise PlanError(
@@ -141,7 +141,10 @@ class CapacitySeries(Series[int, CapacityLevel, CapacityResult]):
             )
         for name, share in (("precision", self.precision), ("margin", self.margin)):
             if not 0 <= share < 1:
-                raise PlanError(f"a {name} of {share:.0%} is not possible: it is at least 0% and below 100%")
+                raise PlanError(
+                    f"a {name} of {share:.0%} is not possible: it is at least 0% and below 100%",
+                    hint="write 20% or 0.2",
+                )
 
     def peak(self) -> int:
         """The connections of the highest level."""

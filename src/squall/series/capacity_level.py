@@ -168,19 +168,23 @@ def _state(step: FinishedStep[int], broken: list[str], *, measured: bool) -> tup
         broken = broken or ["no connection could be established"]
     elif unknown and connections.dropped:
         broken = [*broken, f"{connections.dropped:,} of {connections.established:,} connections dropped"]
+    if overload := list(_overload(step.summary, broke=bool(broken))):
+        return "generator", overload
     if broken:
-        overload = list(_overload(step.summary))
-        return ("generator", overload) if overload else ("broke", broken)
+        return "broke", broken
     if unknown or not measured:
         return "unknown", unknown or ["no second of the hold was measured"]
     return "held", []
 
 
-def _overload(summary: Summary) -> Iterator[str]:
-    """Signs that squall was at its limit. A run without a threshold on latency is valid in spite of them."""
+def _overload(summary: Summary, *, broke: bool) -> Iterator[str]:
+    """Signs that squall was at its limit. A run without a threshold on latency is valid in spite of them.
+
+    Lag counts even if nothing broke: the service was then not offered the load of the level.
+    """
     generator = summary.resources.get("generator")
     busiest = None if generator is None else generator.sustained.get("cpu_process_max_cores")
-    if busiest is not None and (busiest.average or 0) >= GENERATOR_CORES_MAX:
+    if broke and busiest is not None and (busiest.average or 0) >= GENERATOR_CORES_MAX:
         yield f"a process of squall used {percent(busiest.average)} of a core"
     if (lag_ms := summary.latency.pacer_lag.p95 or 0) > 1000 * BACKLOG_S:
         yield f"squall sent late: the p95 of its own lag was {milliseconds(lag_ms)}"
@@ -193,6 +197,14 @@ def _required(step: FinishedStep[int], truth: str) -> list[Judgement]:
 def _in_words(check: Judgement) -> str:
     if check.source == "integrity":
         return check.cause or f"{check.name}: {check.evidence}"
+    if check.source == "threshold" and check.figure is not None:
+        from squall.verdict.expressions import parse
+
+        if (bound := parse(check.name, check.bound)).metric.latency:
+            statistic = bound.aggregation if bound.share is None else f"p{100 * bound.share:g}"
+            return (
+                f"{check.name} {statistic} {milliseconds(check.figure)} (limit {milliseconds(bound.limit)})"
+            )
     return f"{check.name} {check.bound} ({check.evidence})"
 
 

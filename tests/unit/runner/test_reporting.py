@@ -75,6 +75,13 @@ def test_it_is_computed_again_where_that_cannot_be(tmp_path: Path, content: byte
     assert summary_of(record, tmp_path) == summary
 
 
+def test_a_long_run_that_was_stored_without_growth_is_computed_again(tmp_path: Path) -> None:
+    record, summary = reported.passed()
+    older = msgspec.structs.replace(summary, growth=None, duration_s=3600)
+    (tmp_path / "summary.json").write_bytes(msgspec.json.encode(older))
+    assert summary_of(record, tmp_path) == summary
+
+
 def test_what_an_incomplete_run_says_of_itself_is_not_believed(tmp_path: Path) -> None:
     record, summary = reported.killed()
     (tmp_path / SUMMARY_FILE).write_bytes(summary_json(reported.passed()[1]))

@@ -63,6 +63,10 @@ def test_a_threshold_decides_and_a_close_one_is_borderline(bound: str, state: st
     assert (result.state, result.borderline) == (state, borderline)
 
 
+def test_a_latency_that_broke_is_named_with_its_limit() -> None:
+    assert level(bound="ws_response_time p(95)<10").reasons == ("ws_response_time p95 20 ms (limit 10 ms)",)
+
+
 def test_a_level_counts_by_what_was_held_and_delivered() -> None:
     short, behind = level(held=9), level(flow=BEHIND)
     assert (short.state, short.admitted, short.reasons) == (
@@ -104,6 +108,12 @@ def test_the_service_is_not_blamed_while_squall_is_at_its_limit() -> None:
     assert [(each.state, each.saturated) for each in (invalid, busy)] == [("generator", False)] * 2
     assert busy.reasons == ("a process of squall used 99 % of a core",)
     assert level(cores=0.99).state == "held"
+
+
+def test_a_level_whose_load_squall_could_not_offer_did_not_hold() -> None:
+    late = messages(50, response_ms=[2000] * 50, lag_ms=[1990] * 50)
+    result = level(late, bound="ws_connection_stability rate>0.99")
+    assert (result.valid, result.state) == (True, "generator")
 
 
 def test_an_interrupted_run_decides_nothing() -> None:
