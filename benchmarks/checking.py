@@ -6,13 +6,15 @@ import random
 import subprocess
 import sys
 import time
+import timeit
 from collections.abc import Iterator
 from pathlib import Path
 from statistics import median
 
 from benchmarks.lab import Lab
 from benchmarks.rows import CouldNotRun, Part, Row, judged, span
-from squall.consistency.history import Operation, encode
+from squall.consistency.check import check_history
+from squall.consistency.history import Operation, encode, parse
 from squall.errors import ExitCode
 
 OPERATIONS, KEYS, CLIENTS = 360_000, 1_000, 6_000
@@ -27,7 +29,7 @@ entry()
 
 
 def of_a_minute(lab: Lab) -> Part:
-    """The whole command, for a correct history and for one with lost writes."""
+    """The checks alone and the whole command, for a correct history and for one with lost writes."""
     rows, file = [], lab.folder / "history.jsonl"
     for name, lost, code in (
         ("linearizable", 0.0, ExitCode.PASSED),
@@ -45,12 +47,13 @@ def of_a_minute(lab: Lab) -> Part:
                 verdict=judged(median(values), bound),
             )
             for what, values, bound, unit in (
-                ("time", seconds, BOUND_S, "s"),
+                ("the checks alone", _checks_alone(file), BOUND_S, "s"),
+                ("the whole command", seconds, BOUND_S, "s"),
                 ("memory", megabytes, BOUND_MB, "MB"),
             )
         ]
     note = (
-        f"A generated history over {KEYS:,} keys; from the start of the process to its end, and its peak RSS."
+        f"{KEYS:,} keys, generated. The whole command includes start-up and reading; memory is its peak RSS."
     )
     return Part(rows=rows, notes=[note], commands=["squall check history.jsonl"])
 
@@ -73,6 +76,12 @@ def _operations(lost: float) -> Iterator[Operation]:
             end_ns=at_ns + draw.randrange(30_000_000),
             node=f"ws-node-{number % 3 + 1}",
         )
+
+
+def _checks_alone(file: Path) -> list[float]:
+    with file.open("rb") as lines:
+        history = parse(lines)
+    return timeit.repeat(lambda: check_history(history), "gc.enable()", repeat=3, number=1)
 
 
 def _check(file: Path, expected: ExitCode) -> tuple[float, float]:

@@ -12,13 +12,12 @@ Verdicts are True, False, or None for unknown.
 from __future__ import annotations
 
 import math
-from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Final
 
-from squall.consistency.history import START, History, Operation, Partition
+from squall.consistency.history import START, History, Operation, Partition, by_key
 from squall.consistency.outdated import OutdatedRead, missed_writes, outdated_reads
 from squall.consistency.search import Budget, BudgetSpentError, first_violation
 from squall.consistency.shrinking import shrunk
@@ -111,10 +110,7 @@ def check_history(
     check = _Check(history, budget)
     for partition in history.partitions:
         check.partition(partition, health_grace_ns)
-    keys = defaultdict(list)
-    for each in history.operations:
-        if each.op != "health":
-            keys[each.key].append(each)
+    keys = by_key([each for each in history.operations if each.op != "health"])
     for key in sorted(keys, key=lambda key: len(keys[key])):  # a long one may spend the whole budget
         check.key(str(key), keys[key])
     return check.finish()
