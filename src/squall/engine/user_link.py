@@ -56,12 +56,14 @@ class SessionLink(Link):
         session, opcode = self._session, TEXT if is_text else BINARY
         if session.paused and self.raw.get_write_buffer_size() > session.context.send_buffer_max:
             raise ActionFailed("the service does not read: the send buffer is full")
-        if session.slow is not None and not session.slow.begun and not session.slow.ended:
+        if session.slow is None:
+            self.raw.send(opcode, payload)
+        elif not session.slow.begun and not session.slow.ended:
             session._send_slowly(opcode, payload)
         else:
             session.clear_way()
             self.raw.send(opcode, payload)
-        session.active_ns = now = self.now_ns()
+        session.active_ns = now = now_ns() - self._start_ns
         connection = self._tallies_at(now).connection
         connection.messages_sent += 1
         connection.bytes_sent += len(payload)
@@ -151,7 +153,7 @@ class SessionLink(Link):
         tally = self._counters.actions[self._tallies_at(action.due_ns), action.name]
         tally.intended += 1
         if outcome == "ok":
-            _count_times(tally, action, self.now_ns())
+            _count_times(tally, action, now_ns() - self._start_ns)
         elif outcome == "unknown":
             tally.unknown += 1
         else:
@@ -171,4 +173,6 @@ def _count_times(tally: MessageTally, pending: Pending, now: int) -> bool:
     """Count a success with its times; returns whether it exceeds the maximum latency of its type."""
     tally.service.record(now - pending.begun_ns)
     tally.blocked_delivered = True
-    return tally.delivered_after(now - pending.due_ns, now - max(pending.due_ns, pending.woken_ns))
+    return tally.delivered_after(
+        now - pending.due_ns, now - (pending.due_ns if pending.woken_ns < 0 else pending.woken_ns)
+    )

@@ -40,6 +40,21 @@ _RESTART_PAUSE_S: Final = 1.0
 class UserSession(ProtocolSession):
     """See the module. It is its own protocol handler, and runs the opening itself: the handshake follows that."""
 
+    __slots__ = (
+        "_driver",
+        "_ending",
+        "_failure",
+        "_interrupted",
+        "_is_logging_out",
+        "_link",
+        "_loop",
+        "_opening",
+        "_script",
+        "_sleepers",
+        "_user",
+        "_users",
+    )
+
     def __init__(
         self,
         number: int,
@@ -158,7 +173,7 @@ class UserSession(ProtocolSession):
         """Part of `ProtocolHandler`."""
         turn = None if self._opening is None or self.state != OPENING else self._opening.read(frame)
         if turn is None:
-            self._driver.received(*frame)
+            self._driver.received(frame.payload, frame.text, frame.at_ns)
         else:
             self._take_turn(turn, frame.at_ns)
 
@@ -180,6 +195,13 @@ class UserSession(ProtocolSession):
 
     def on_due(self, now: int) -> int:
         """Wake the tasks that are due; returns when the next one is."""
+        if (
+            len(self._sleepers) == 1 and self._sleepers[0][0] <= now and not self._interrupted
+        ):  # the usual case
+            if not (only := self._sleepers.pop()[1]).done():
+                only.set_result(None)
+            self.due_ns = NEVER_NS
+            return NEVER_NS
         sleepers, self._sleepers, due_ns = self._sleepers, [], NEVER_NS
         for at_ns, woken in sleepers:
             if woken.done():

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from squall.users.user import User
 
 _COLLECT_S = 0.02
+_COLLECT_SKIPS = 20
 _BLOCKS_PER_USER = 300
 """About three times the memory blocks of a simple user."""
 
@@ -47,6 +48,7 @@ class WorkerUsers:
         self._room_assignment = room_assignment
         self._live_blocks = sys.getallocatedblocks()
         self._show_warning = warnings.showwarning
+        self._sessions_max = 0
         self.counters = UserCounters(scenario)
         self.classes: dict[int, type[User]] = {}
         self.groups: dict[int, Group] = {}
@@ -135,11 +137,20 @@ class WorkerUsers:
 
     def collect_garbage(self, sessions: int) -> None:
         """Users leave cycles. A full collection stops the loop, so it waits for far more objects than they need."""
-        if self.classes and sys.getallocatedblocks() > 2 * self._live_blocks + _BLOCKS_PER_USER * sessions:
+        self._sessions_max = max(self._sessions_max, sessions)
+        if (
+            self.classes
+            and sys.getallocatedblocks() > 2 * self._live_blocks + _BLOCKS_PER_USER * self._sessions_max
+        ):
+            gc.unfreeze()
             gc.collect()
             self._live_blocks = sys.getallocatedblocks()
 
-    def _collect_young(self) -> None:
-        """Often and briefly: the new objects of a whole second would delay the pacer by milliseconds."""
-        gc.collect(0)
-        self._collecting = asyncio.get_running_loop().call_later(_COLLECT_S, self._collect_young)
+    def _collect_young(self, skips: int = 0) -> None:
+        """Often and briefly, to keep the pacer on time; while that finds nothing, most new objects are set aside unseen."""
+        if skips:
+            gc.freeze()
+            skips -= 1
+        elif not gc.collect(0):
+            skips = _COLLECT_SKIPS
+        self._collecting = asyncio.get_running_loop().call_later(_COLLECT_S, self._collect_young, skips)

@@ -180,21 +180,21 @@ class Driver:
         """Send a message that has a series and a timeout."""
         name = name or self.user.name_of(message) or (flow.actions[-1] if flow.actions else "ask")
         sent = self.begin(name, flow)
-        sent.deadline_ns = self._deadline_ns(sent, timeout)
+        sent.deadline_ns = sent.begun_ns + (
+            self.group.timeout_ns if timeout is None else duration_ns(timeout)
+        )
         self.write(message)
         if flow.schedule is not None and flow.due_ns >= 0:
             flow.schedule.asks = name
         return sent
-
-    def _deadline_ns(self, pending: Pending, timeout: str | float | None) -> int:
-        return pending.begun_ns + (self.group.timeout_ns if timeout is None else duration_ns(timeout))
 
     def reply_to(self, ask: Pending) -> asyncio.Future[Any]:
         """The reply to a message that was just sent."""
         ask.reply = self._loop.create_future()
         self._asks.append(ask)
         self.link.count_sent(ask)
-        self.watch(ask.deadline_ns)
+        if ask.deadline_ns < self._timer_ns:
+            self.watch(ask.deadline_ns)
         return ask.reply
 
     def end_action(self, action: Pending, error: BaseException | None) -> None:
@@ -213,7 +213,9 @@ class Driver:
         if not self.is_connected:
             raise Disconnected("there is no connection")
         expected.reply = self._loop.create_future()
-        expected.deadline_ns = self._deadline_ns(expected, within)
+        expected.deadline_ns = expected.begun_ns + (
+            self.group.timeout_ns if within is None else duration_ns(within)
+        )
         for at, (message, payload) in enumerate(self._inbox):
             if _first_match([expected], message, payload) is not None:
                 self._inbox_bytes -= len(self._inbox.pop(at)[1])
@@ -290,6 +292,8 @@ class Driver:
     def _time_out(self) -> None:
         now_ns = self.link.now_ns()
         self._timer, self._timer_ns = None, NEVER_NS
+        if not (self._asks or self._timed_out or self._expects or self._member):
+            return
         for each in (*self.outstanding(), *self._expects):
             if each.deadline_ns <= now_ns and not each.is_late:
                 what = "no expected message" if each in self._expects else f"no reply to {each.name}"

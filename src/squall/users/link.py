@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Mapping
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
+
+import msgspec
 
 from squall.clock import RealClock
 
@@ -26,8 +27,7 @@ Outcome = Literal["ok", "wrong", "failed", "unknown"]
 _CLOCK = RealClock()
 
 
-@dataclass(slots=True, eq=False)
-class Pending:
+class Pending(msgspec.Struct, eq=False):
     """Something that was begun and has no outcome yet: an ask, an expect, a broadcast to one member, an action.
 
     It was intended for `due_ns`; squall's own lag delayed it until `woken_ns`, which is -1 if it had no planned time.

@@ -37,7 +37,9 @@ def matches(match: Match, message: Any, payload: bytes) -> bool:
     if match is None:
         return True
     if isinstance(match, (dict, Mapping)):
-        for path, wanted in match.items():  # noqa: SIM110 - a generator would double the time
+        for path, wanted in match.items():
+            if type(wanted) is str and type(message) is dict and message.get(path) == wanted:
+                continue  # the usual case, without further calls
             if not _is_wanted(field(message, path), wanted):
                 return False
         return True

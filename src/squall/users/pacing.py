@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final, NoReturn, Self
 from squall.seeds import unit_draw
 from squall.units import parse_duration_s
 from squall.users.link import NEVER_NS
-from squall.users.tasks import FLOW, Flow, Schedule
+from squall.users.tasks import FLOW, Schedule
 
 if TYPE_CHECKING:
     from squall.users.driver import Driver
@@ -31,16 +31,6 @@ def duration_ns(duration: str | float) -> int:
     return round(parse_duration_s(duration) * 1e9)
 
 
-async def _sleep(driver: Driver, flow: Flow, until_ns: int) -> None:
-    if flow.is_over:
-        await driver.halt(flow)
-    flow.is_sleeping = True
-    try:
-        await driver.link.sleep_until(until_ns)
-    finally:
-        flow.is_sleeping = False
-
-
 async def pause(driver: Driver, pause_ns: int) -> None:
     """Wait; the next step is intended for the end of the pause."""
     flow = FLOW.get(driver.flow)
@@ -50,7 +40,13 @@ async def pause(driver: Driver, pause_ns: int) -> None:
         period_ns = schedule.period_ns
         skipped = flow.paused_ns // period_ns - (flow.paused_ns - pause_ns) // period_ns
         schedule.due_ns += skipped * period_ns
-    await _sleep(driver, flow, until_ns)
+    if flow.is_over:
+        await driver.halt(flow)
+    flow.is_sleeping = True
+    try:
+        await driver.link.sleep_until(until_ns)
+    finally:
+        flow.is_sleeping = False
     if flow.due_ns < 0:
         flow.behind_ns = 0
     now_ns = driver.link.now_ns()
@@ -97,8 +93,14 @@ class Every:
         flow.schedule = schedule
         while True:
             due_ns = schedule.due_ns
-            if due_ns > link.now_ns() or flow.is_over:
-                await _sleep(driver, flow, due_ns)
+            if flow.is_over:
+                await driver.halt(flow)
+            if due_ns > link.now_ns():
+                flow.is_sleeping = True
+                try:
+                    await link.sleep_until(due_ns)
+                finally:
+                    flow.is_sleeping = False
                 now_ns = self._woken_ns = link.now_ns()
             else:
                 await asyncio.sleep(0)
@@ -108,8 +110,8 @@ class Every:
             schedule.due_ns = NEVER_NS if driver.is_leaving else due_ns + schedule.period_ns
         schedule.due_ns += schedule.period_ns
         schedule.left -= 1
-        flow.due_ns = min(due_ns, now_ns)
-        flow.woken_ns = max(flow.due_ns, self._woken_ns)
+        flow.due_ns = due_ns if due_ns < now_ns else now_ns
+        flow.woken_ns = self._woken_ns if self._woken_ns > due_ns else flow.due_ns
         flow.behind_ns = now_ns - flow.woken_ns
         flow.paused_ns = 0
         self._count += 1
@@ -142,4 +144,7 @@ class Timed:
         self, kind: type[BaseException] | None, error: BaseException | None, _trace: TracebackType | None
     ) -> None:
         self._flow.actions.remove(self._name)
-        self._driver.end_action(self._action, error)
+        if error is None:
+            self._driver.link.count_action(self._action, "ok")
+        else:
+            self._driver.end_action(self._action, error)
