@@ -36,6 +36,7 @@ from benchmarks import (
     proxied,
     report,
     start_up,
+    state_latency,
     tools,
     tracking,
     users,
@@ -87,6 +88,7 @@ BENCHES: Final = {
     "checking": Bench(checking.of_a_minute, 40),
     "capacity": Bench(capacity_search.of_known_services, 220),
     "report": Bench(report.of_an_hour, 60),
+    "state": Bench(state_latency.before_a_partition, 200),
     "compare-stored": Bench(comparison.of_twelve_stored_runs, 30),
     "compare": Bench(comparison.hits_and_false_alarms, 1500),
 }
