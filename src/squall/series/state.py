@@ -15,6 +15,7 @@ from squall.errors import ExitCode, PlanError, ScenarioError, StoreError, strong
 from squall.record.verdicts import Judgement
 from squall.reports.document import Column, Table, table_of
 from squall.series.base import FinishedStep, R, S, Series, Step, T, Target, holds, ramps
+from squall.statistics.formatting import milliseconds
 
 if TYPE_CHECKING:
     from squall.consistency.history import History, Operation
@@ -27,6 +28,10 @@ OPERATIONS_MAX: Final = 5_000_000
 IN_EFFECT: Final = "fault in effect"
 
 _SERVED_MIN: Final = 0.99
+_LAG_MAX_MS: Final = 100.0
+"""A reconnect takes many turns of the event loop, so this much in each can add a second."""
+_TIMED: Final = ("clients served", "read availability", "majority writes", "healing time", ": recovery")
+"""The ends of the names of verdicts that an overloaded load generator can fail. It cannot cause a wrong value."""
 
 
 def bundled_messages(key: str) -> dict[str, Any]:
@@ -232,6 +237,16 @@ def outcome_with(
 ) -> dict[str, Any]:
     """The fields of a `StepResult`, from the run's own verdict and the judgements on its history."""
     verdict = step.summary.verdict
+    lag_ms = step.summary.latency.pacer_lag.p99 or 0
+    doubtful = [each for each in judgements if lag_ms > _LAG_MAX_MS and _failed_by_time(each)]
+    judgements = [
+        msgspec.structs.replace(each, truth="unknown") if each in doubtful else each for each in judgements
+    ]
+    late = (
+        [f"invalid: squall was overloaded; the p99 of its own lag was {milliseconds(lag_ms)}"]
+        if doubtful
+        else []
+    )
     code = {True: ExitCode.PASSED, False: ExitCode.FAILED, None: ExitCode.UNKNOWN}[holds(judgements)]
     reasons = [
         f"{truth}: {each.name} ({each.evidence}; wanted: {each.bound})"
@@ -242,12 +257,22 @@ def outcome_with(
     merged = msgspec.structs.replace(
         verdict,
         outcome="warning" if reasons and verdict.outcome == "passed" else verdict.outcome,
-        exit_code=int(strongest({code, ExitCode(verdict.exit_code or 0)})),
-        reasons=[*(verdict.reasons or ()), *reasons, *(hints if reasons else ())],
+        exit_code=int(
+            strongest({code, ExitCode(verdict.exit_code or 0), ExitCode.INVALID if late else code})
+        ),
+        valid=verdict.valid and not late,
+        reasons=[*(verdict.reasons or ()), *late, *reasons, *(hints if reasons else ())],
         judgements=[*judgements, *step.checks],
     )
     whole = replace(step, summary=msgspec.structs.replace(step.summary, verdict=merged))
     return whole.outcome(failed=code is ExitCode.FAILED)
+
+
+def _failed_by_time(judgement: Judgement) -> bool:
+    from squall.verdict.sessions import FATES
+
+    is_timed = judgement.name.endswith(_TIMED) or FATES["unanswered"] in judgement.evidence
+    return is_timed and judgement.truth == "failed"
 
 
 def verdict_table(name: str, bounds: Sequence[Judgement], *, brief: bool = True) -> Table:

@@ -9,10 +9,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
+import io
 import re
 import secrets
 from collections import Counter
-from pathlib import Path
 from typing import Any, Final, Literal
 
 import msgspec
@@ -92,10 +92,11 @@ class _Client:
         lines = self._shared.lines
         if not lines:
             return
-        path = Path(self._user.scenario.outputs.out, FILE)
+        path = f"{self._user.scenario.outputs.out}/{FILE}"
         try:
-            with path.open("ab") as file:
-                file.write(lines)
+            with io.FileIO(path, "a") as file:
+                while lines:
+                    del lines[: file.write(lines)]
         except OSError as error:
             raise StoreError(f"{path}: {error.strerror}", hint="give another place with --out") from None
         finally:

@@ -7,16 +7,19 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from squall import LoadTester
 from squall.consistency.history import Operation
 from squall.errors import EnvironmentFailure, SquallError
 from squall.record.snapshots import FAULT, FAULT_ORDERED, Event
 from squall.scenario.loader import load_scenario
-from squall.series.base import Target
+from squall.series.base import FinishedStep, Target
 from squall.series.partition import PartitionSeries
 from squall.series.sessions import SessionsSeries, affected
-from squall.series.state import bundled_messages
+from squall.series.state import bundled_messages, outcome_with
+from squall.verdict.judgement import Estimate, judge_figure
+from unit.reports.reported import passed
 
 OWN = {
     "target": "ws://127.0.0.1:1/",
@@ -95,3 +98,20 @@ def test_missing_etcd_is_named_with_its_package(monkeypatch: pytest.MonkeyPatch,
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(EnvironmentFailure, match="etcd-server"):
         asyncio.run(PARTITION(scale="smoke", out=tmp_path / "out"))
+
+
+@pytest.mark.parametrize(
+    ("name", "lag_ms", "code"),
+    [("read availability", 90, 99), ("read availability", 600, 110), ("no data loss", 600, 99)],
+)
+def test_an_overloaded_squall_does_not_blame_the_service_for_times(name: str, lag_ms: int, code: int) -> None:
+    summary = passed()[1]
+    latency = replace(summary.latency, pacer_lag=replace(summary.latency.pacer_lag, p99=lag_ms))
+    step = FinishedStep(
+        requested="",
+        scenario=load_scenario(OWN).scenario,
+        summary=replace(summary, latency=latency),
+        folder=Path(),
+    )
+    found = outcome_with(step, [judge_figure(name, Estimate.exact(1, ""))], [])
+    assert (found["exit_code"], found["valid"]) == (code, code == 99)
