@@ -1,9 +1,9 @@
 """The ledger of a room: which messages of each publisher each other member should get, and which of them arrived.
 
-**Definitions.** A member should get a message (it is *owed*) if both its publisher and that member were joined at the
+**Definitions.** A member should get a message (it is *expected*) if both its publisher and that member were joined at the
 publish. A member is joined from the answer to its join until it begins to leave, or its connection ends. Messages that
-are published while a join or a leave is pending are not owed: they are not counted, and their arrival is
-`NOT_EXPECTED`. Every figure counts owed (message, member) pairs: each pair has the outcomes and events of `ledger`, in
+are published while a join or a leave is pending are not expected: they are not counted, and their arrival is
+`NOT_EXPECTED`. Every figure counts expected (message, member) pairs: each pair has the outcomes and events of `ledger`, in
 the account of its publisher and its member. If one of the two connections breaks, the account goes on, and what was in
 flight stays unknown unless a valid copy arrives later: also after the publisher has ended, because the service may
 still hold a copy. The account is settled when its member has ended or its publisher has left. *Recovered* is what
@@ -117,7 +117,7 @@ class MemberAccount:
     # --- received messages ---
 
     def position_of(self, number: longlong) -> int:
-        """The position of a number; -1 where that message is not owed."""
+        """The position of a number; -1 where that message is not expected."""
         position: longlong = self.base + number - self.first
         if number >= self.first:
             return position if position < self.stream.next_sequence else -1

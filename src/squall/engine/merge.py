@@ -7,7 +7,7 @@ added to the next interval, so nothing is lost or counted twice; an interval tha
 
 **What.** Cells with the same key are added field by field, their histograms bucket by bucket; neither the order of the
 reports nor the distribution of sessions changes the result. Each worker numbers its endpoints by itself and reports
-each once; here they get numbers for the whole run. Beyond `PLACES_MAX`, further ones share the endpoint ("other",
+each once; here they get numbers for the whole run. Beyond `ENDPOINTS_MAX`, further ones share the endpoint ("other",
 "other"), and an event says so.
 """
 
@@ -41,7 +41,7 @@ from squall.statistics.buckets import BUCKETS
 from squall.statistics.histogram import add_each, encode
 
 BEHIND_MAX_S: Final = 3
-PLACES_MAX: Final = 64
+ENDPOINTS_MAX: Final = 64
 OTHER: Final = Endpoint("other", "other")
 _SECOND_NS: Final = 1_000_000_000
 
@@ -177,11 +177,11 @@ class Merger:
         new: list[Endpoint] = []
         events: list[Event] = []
         for endpoint in sorted(unnumbered, key=lambda each: (each.entry_point, each.node)):
-            if len(self._endpoints) < PLACES_MAX:
+            if len(self._endpoints) < ENDPOINTS_MAX:
                 new.append(endpoint)
             elif OTHER not in self._endpoints:
                 new.append(OTHER)
-                text = f"more than {PLACES_MAX} endpoints: further entry points and nodes are counted as one, other"
+                text = f"more than {ENDPOINTS_MAX} endpoints: further entry points and nodes are counted as one, other"
                 events.append(Event(at_ns=at_ns, kind="places_full", text=text))
             else:
                 continue

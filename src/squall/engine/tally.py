@@ -188,7 +188,7 @@ class ConnectionTally(ConnectionCounters):
 class Tallies:
     """The cells of one (population, phase, endpoint), under the label that the ledger's segments carry.
 
-    `until_ns` is the phase's end, which may become known late. Whoever has kept a tallies object until then must ask
+    `until_ns` is the phase's end, which may become known late. A caller that kept a tallies object until then must ask
     the counter registry for it again before counting, because the registry sets past ones aside.
     """
 

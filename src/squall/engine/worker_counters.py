@@ -19,7 +19,7 @@ from squall.record.snapshots import ConnectionCell, ConnectionChange, Endpoint, 
 if TYPE_CHECKING:
     from squall.engine.session import Session
 
-PLACES_MAX = 64
+ENDPOINTS_MAX = 64
 """The most endpoints that a worker distinguishes; further ones count as one, named "other"."""
 
 _SET_ASIDE_AFTER_NS = 60_000_000_000
@@ -61,7 +61,7 @@ class CounterRegistry:
     def endpoint(self, entry_point: str, node: str) -> int:
         """The index of an endpoint."""
         key = (entry_point, node)
-        if key not in self._endpoints and len(self._endpoints) >= PLACES_MAX - 1:
+        if key not in self._endpoints and len(self._endpoints) >= ENDPOINTS_MAX - 1:
             key = ("other", "other")
         return self._endpoints.setdefault(key, len(self._endpoints))
 

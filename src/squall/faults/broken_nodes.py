@@ -57,7 +57,7 @@ def downtimes(events: Iterable[Event]) -> list[Downtime]:
     return [*over, *down.values()]
 
 
-def taken_along(
+def lost_with_node(
     ended: Sequence[EndedConnection], down: Sequence[Downtime], nodes: Collection[str], notice_ns: int
 ) -> Iterator[TakenAlong]:
     """The connections that ended with a node, each with the first fault that explains it; `nodes` are the cluster's."""

@@ -169,10 +169,10 @@ def _held_again(held: Floats, planned: Floats, start: int, before: float | None)
 
 def _slow_endpoints(history: History) -> Iterator[Finding]:
     phases, end_ns = _held(history)
-    if len(history.place_numbers) < 2 or not phases:
+    if len(history.endpoint_numbers) < 2 or not phases:
         return
     start_ns = phases[0].start_ns
-    by_endpoint = {number: _answers_of(history, number, phases) for number in history.place_numbers}
+    by_endpoint = {number: _answers_of(history, number, phases) for number in history.endpoint_numbers}
     for number, mine in by_endpoint.items():
         others = Distribution()
         for other, theirs in by_endpoint.items():
@@ -187,14 +187,14 @@ def _slow_endpoints(history: History) -> Iterator[Finding]:
                 start_s=start_ns / 1e9,
                 end_s=end_ns / 1e9,
                 figure=median_ns / 1e6,
-                what=history.place_name(number),
-                text=f"{history.place_name(number)} has a median response time of {milliseconds(median_ns / 1e6)}, all"
+                what=history.endpoint_name(number),
+                text=f"{history.endpoint_name(number)} has a median response time of {milliseconds(median_ns / 1e6)}, all"
                 f" other endpoints together {milliseconds(usual_ns / 1e6)}",
             )
 
 
 def _slow_spells(history: History, slow_anyway: Collection[str]) -> Iterator[Finding]:
-    numbers = history.place_numbers
+    numbers = history.endpoint_numbers
     if len(numbers) < 2 or not len(history.run):
         return
     p99 = np.array([history.run.milliseconds(f"{number}:response", "p99") for number in numbers])
@@ -202,7 +202,7 @@ def _slow_spells(history: History, slow_anyway: Collection[str]) -> Iterator[Fin
     start_s = end_s - history.run.length_ns / 1e9
     findings = []
     for row, number in enumerate(numbers):
-        if (name := history.place_name(number)) in slow_anyway:
+        if (name := history.endpoint_name(number)) in slow_anyway:
             continue
         mine, usual = p99[row], _medians(np.delete(p99, row, axis=0))
         is_slow = mine > np.maximum(TIMES_USUAL * usual, usual + FLOOR_MS)

@@ -64,25 +64,25 @@ class MessageCounters(Generic[Times]):
     intended: int = _row("sum", "messages that the schedule made due", "ws_msgs_intended")
     not_sent_target: int = _row("sum", "intended and never sent, because of the target")
     not_sent_squall: int = _row("sum", "intended and never sent, because of squall")
-    delivered: int = _row("sum", "messages of which a good copy arrived", "ws_msgs_delivered", windowed=True)
+    delivered: int = _row("sum", "messages that arrived intact", "ws_msgs_delivered", windowed=True)
     lost: int = _row(
         "sum",
-        "messages without a good copy whose connection lived through its drain",
+        "messages that had not arrived intact by the end of the drain",
         "ws_msgs_lost",
         windowed=True,
     )
     unknown: int = _row(
         "sum",
-        "messages without a good copy whose connection or worker died first",
+        "messages that were in flight when their connection or worker died",
         "ws_msgs_unknown",
         windowed=True,
     )
     duplicated: int = _row(
-        "sum", "further good copies", "ws_msgs_duplicated", windowed=True, events=True, by_receiver=True
+        "sum", "duplicates", "ws_msgs_duplicated", windowed=True, events=True, by_receiver=True
     )
     reordered: int = _row(
         "sum",
-        "good copies that came behind a successor (RFC 4737)",
+        "messages that arrived out of order (RFC 4737)",
         "ws_msgs_reordered",
         windowed=True,
         events=True,
@@ -123,7 +123,7 @@ class MessageCounters(Generic[Times]):
         "times", "from the intended to the actual send: pacer_lag and blocked time", "ws_send_lag"
     )
     pacer_lag: Times = _row(
-        "times", "the part of send_lag that is squall's own doing", "ws_pacer_lag", fallback="lag"
+        "times", "the part of send_lag that squall caused", "ws_pacer_lag", fallback="lag"
     )
     unlagged: Times = _row("times", "response_time - pacer_lag", fallback="service")
     acknowledged: int = _row(
@@ -165,7 +165,7 @@ class MessageCounters(Generic[Times]):
         events=True,
         tracked="confirmations",
     )
-    reordered_in_type: int = _row("sum", "good copies that came behind a successor of their own type")
+    reordered_in_type: int = _row("sum", "messages that arrived out of order within their type")
     order_waited: int = _row("sum", "messages that an in-order receiver would have held back")
     order_wait_ns_sum: int = _row("sum", "for how long it would have held them back", unit="ns")
     order_wait_unmeasured: int = _row("sum", "messages of which that time is only partly known")
@@ -241,7 +241,9 @@ class ConnectionCounters(Generic[Times, Words]):
     established: int = _row("sum", "connects that were established", "ws_sessions", unit="connections")
     failed: int = _row("sum", "connects that failed", unit="connections")
     closed: int = _row("sum", "connections that squall closed as planned", "ws_closed", unit="connections")
-    dropped: int = _row("sum", "connections that anyone else ended", "ws_dropped", unit="connections")
+    dropped: int = _row(
+        "sum", "connections that ended without a planned close", "ws_dropped", unit="connections"
+    )
     graceful: int = _row("sum", "planned closes that a close frame answered", unit="connections")
     reconnected: int = _row("sum", "drops that were replaced", "ws_reconnects", unit="connections")
     pings_sent: int = _row("sum", "pings that were sent", unit="pings")
@@ -256,7 +258,7 @@ class ConnectionCounters(Generic[Times, Words]):
         events=True,
     )
     foreign: int = _row("sum", "those of the unexpected that are envelopes of another run")
-    invalid_utf8: int = _row("sum", "text messages that were no UTF-8")
+    invalid_utf8: int = _row("sum", "text messages that were not valid UTF-8")
     window_exceeded: int = _row(
         "sum", "how often more messages of a stream were missing at once than are told apart"
     )
@@ -277,8 +279,8 @@ class ConnectionCounters(Generic[Times, Words]):
     opening: Times = _row(
         "times", "from the accepted upgrade until what goes before the traffic was done", "ws_opening"
     )
-    misfits: Words = _row("words", "messages that were not what was waited for, by why")
-    pushed: int = _row("sum", "messages that came unasked, as a push exchange counts them", "ws_pushes")
+    misfits: Words = _row("words", "unmatched messages, by reason")
+    pushed: int = _row("sum", "messages that the service pushed", "ws_pushes")
     push_sequenced: int = _row("sum", "those of the pushed with a sequence number")
     push_missing: int = _row(
         "sum", "change of the numbers skipped that have not come since; negative if one came late"
@@ -325,11 +327,11 @@ class ConnectionCounters(Generic[Times, Words]):
         "ended by others without a reason after a second or more without traffic, by that time in seconds",
         unit="connections",
     )
-    admitted: int = _row("sum", "visits of sessions that got in", unit="visits")
+    admitted: int = _row("sum", "visits of sessions that were admitted", unit="visits")
     kept_out: Words = _row("words", "visits that ended without, by the last failure in words", unit="visits")
     clients_dropped: int = _row("sum", "visits that lost their connection, once or more often", unit="visits")
     without_messages: int = _row(
-        "sum", "ended that received no message since they got in", unit="connections"
+        "sum", "ended connections that received no message after their opening", unit="connections"
     )
 
 

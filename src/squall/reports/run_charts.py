@@ -215,8 +215,8 @@ def places(history: History, behind: ChartAnnotations) -> list[Chart]:
     """Each entry point and node separately, if there are several."""
     if len(history.places) < 2:
         return []
-    named = [(number, printable(history.place_name(number))) for number in _worst_endpoints(history)]
-    more = left_out(len(history.place_numbers), "endpoint")
+    named = [(number, printable(history.endpoint_name(number))) for number in _worst_endpoints(history)]
+    more = left_out(len(history.endpoint_numbers), "endpoint")
     cut = sentences("Those that dropped the most and those with the highest p99.", more) if more else ""
     held = [_line(history.run, f"{number}:held", name) for number, name in named]
     delivered = [_line(history.run, f"{number}:delivered", name) for number, name in named]
@@ -236,7 +236,7 @@ def places(history: History, behind: ChartAnnotations) -> list[Chart]:
 
 def _worst_endpoints(history: History) -> list[int]:
     """The endpoints to draw: those with the most drops and the slowest, so that a failed one is always among them."""
-    numbers, run = history.place_numbers, history.run
+    numbers, run = history.endpoint_numbers, history.run
     if len(numbers) <= LINES_MAX:
         return numbers
     p99_ns = {each: run.whole(f"{each}:response").quantile_ns(0.99) or 0 for each in numbers}

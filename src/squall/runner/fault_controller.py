@@ -18,7 +18,7 @@ from squall.engine.messages import Route
 from squall.engine.session_factory import SILENCE_S
 from squall.errors import EnvironmentFailure, SquallError
 from squall.faults.attribution import CountedLosses, MissingRange, reconcile
-from squall.faults.broken_nodes import NOTICED_NS, downtimes, taken_along
+from squall.faults.broken_nodes import NOTICED_NS, downtimes, lost_with_node
 from squall.faults.client import faults_of
 from squall.faults.client_actions import fault_targets
 from squall.faults.effects import FaultEffects, SendPolicy
@@ -187,7 +187,7 @@ class FaultController:
         down, split = downtimes(self._node_events), split_of(self._scenario)
         notice_ns = round(silence_s * 1e9) + NOTICED_NS
         effects.breaks_nodes = bool(down)
-        for taken in taken_along(totals.ended, down, cluster.nodes, notice_ns):
+        for taken in lost_with_node(totals.ended, down, cluster.nodes, notice_ns):
             exchange = self._scenario.populations[split.population_of(taken.connection.stream)].exchange
             is_listed = exchange.members == 1 and exchange.acknowledged_by != "client"
             effects.end_with_node(taken, is_listed=is_listed)

@@ -1,7 +1,7 @@
 """The history of a run for its charts, second by second: the same from a running run and from its record.
 
 Memory is bounded, whatever the length of the run (`timeline`). Besides the whole run, each *endpoint* (an entry point
-and the node that answered there) has its own series, the first `PLACES_MAX` of them; all others are added up as one.
+and the node that answered there) has its own series, the first `ENDPOINTS_MAX` of them; all others are added up as one.
 Each watched source has its own timeline, because sources are sampled at different times. The first `EVENTS_MAX` events
 of a kind are kept; of stability checks the last `CHECKS_MAX` that passed and as many that failed, and all are counted.
 
@@ -41,7 +41,7 @@ from squall.statistics.timeline import POINTS_MAX, Point, Timeline
 
 EVENTS_MAX: Final = 200
 CHECKS_MAX: Final = 300
-PLACES_MAX: Final = 12
+ENDPOINTS_MAX: Final = 12
 ANSWERS_MAX: Final = 64
 """Phases with distributions of their own."""
 FAILURE_KINDS_MAX: Final = 16
@@ -203,7 +203,7 @@ class History:
         if "push_sequenced" in counts or self._pushes_missing is not None:
             self._pushes_missing = (self._pushes_missing or 0) + counts.get("push_missing", 0)
             figures["pushes_missing"] = self._pushes_missing
-        for number in self.place_numbers:
+        for number in self.endpoint_numbers:
             figures[f"{number}:held"] = self._held[number]
         figures.update(self._levels_of(interval.workers, length_ns / _NS))
         point = Point(interval.at_ns, length_ns, figures, self._times(interval))
@@ -212,17 +212,17 @@ class History:
             point.silence_ns, point.silence_start_ns = quietest.silence_ns, quietest.silence_start_ns
         self.run.add(point)
 
-    def place_name(self, number: int) -> str:
+    def endpoint_name(self, number: int) -> str:
         """The name of an endpoint; the one after the last with its own series stands for all others."""
-        if number >= PLACES_MAX:
+        if number >= ENDPOINTS_MAX:
             return "all others"
         endpoint = self.places[number]
         return f"{endpoint.node} at {endpoint.entry_point}" if endpoint.node else endpoint.entry_point
 
     @property
-    def place_numbers(self) -> list[int]:
+    def endpoint_numbers(self) -> list[int]:
         """The numbers of the endpoints with series."""
-        return list(range(min(len(self.places), PLACES_MAX + 1)))
+        return list(range(min(len(self.places), ENDPOINTS_MAX + 1)))
 
     def answered(self, name: str, phases: frozenset[int]) -> Distribution:
         """All `response` or `service` times of the messages that were intended in these phases."""
@@ -244,11 +244,13 @@ class History:
                     counts[name] = counts.get(name, 0) + count
                     if placed:
                         counts[placed] = count
-        for intended, by_target, by_squall, not_sent, sent in map(_sent_names, (None, *self.place_numbers)):
+        for intended, by_target, by_squall, not_sent, sent in map(
+            _sent_names, (None, *self.endpoint_numbers)
+        ):
             counts[not_sent] = counts.get(by_target, 0) + counts.get(by_squall, 0)
             counts[sent] = counts.get(intended, 0) - counts[not_sent]
         for cell in interval.connections:
-            self._held[min(cell.place, PLACES_MAX)] += cell.established - cell.closed - cell.dropped
+            self._held[min(cell.place, ENDPOINTS_MAX)] += cell.established - cell.closed - cell.dropped
             for code, times in cell.close_codes.items():
                 counts[f"close:{code}"] = counts.get(f"close:{code}", 0) + times
             for failure, times in cell.troubles:
@@ -272,7 +274,7 @@ class History:
             if cell.response is not None:
                 histograms["response"].append(cell.response)
                 if len(self.places) > 1:
-                    histograms[f"{min(cell.place, PLACES_MAX)}:response"].append(cell.response)
+                    histograms[f"{min(cell.place, ENDPOINTS_MAX)}:response"].append(cell.response)
             if cell.response is not None or cell.service is not None:
                 answers[cell.phase].append(cell)
         for phase, cells in answers.items():
@@ -316,7 +318,7 @@ def _by_endpoint(
     """The counts of the cells, added up for each endpoint."""
     rows: dict[int, list[tuple[int, ...]]] = {}
     for cell in cells:
-        rows.setdefault(min(cell.place, PLACES_MAX), []).append(read(cell))
+        rows.setdefault(min(cell.place, ENDPOINTS_MAX), []).append(read(cell))
     for endpoint, counts in rows.items():
         yield endpoint, counts[0] if len(counts) == 1 else list(map(sum, zip(*counts, strict=True)))
 

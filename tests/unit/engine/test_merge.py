@@ -8,7 +8,7 @@ import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
 
-from squall.engine.merge import BEHIND_MAX_S, OTHER, PLACES_MAX, Merger
+from squall.engine.merge import BEHIND_MAX_S, ENDPOINTS_MAX, OTHER, Merger
 from squall.record.failures import Failure
 from squall.record.snapshots import (
     CheckCell,
@@ -253,7 +253,7 @@ def test_places_get_one_number_for_all_workers_and_are_told_once() -> None:
 
 
 def test_too_many_places_share_one_and_it_is_said_once() -> None:
-    nodes = [Endpoint("ws://a", f"{number:03}") for number in range(PLACES_MAX + 5)]
+    nodes = [Endpoint("ws://a", f"{number:03}") for number in range(ENDPOINTS_MAX + 5)]
     cells = [message(place=number) for number in range(len(nodes))]
     first, second = merge_all(
         1,
@@ -262,12 +262,12 @@ def test_too_many_places_share_one_and_it_is_said_once() -> None:
             snapshot(0, 1, places=[C], messages=[message(place=69)]),
         ],
     )
-    assert len(first.places) == PLACES_MAX + 1
+    assert len(first.places) == ENDPOINTS_MAX + 1
     assert first.places[-1] == OTHER
     assert first.messages[-1].intended == 5
     assert [event.kind for event in first.events] == ["places_full"]
     assert (second.places, second.events) == ([], [])
-    assert second.messages[0].place == PLACES_MAX
+    assert second.messages[0].place == ENDPOINTS_MAX
 
 
 def message(**fields: int) -> MessageCell:

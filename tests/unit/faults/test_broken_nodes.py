@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from squall.faults.broken_nodes import Downtime, downtimes, taken_along
+from squall.faults.broken_nodes import Downtime, downtimes, lost_with_node
 from squall.record.failures import EndedConnection
 from squall.record.snapshots import Event
 
@@ -53,22 +53,22 @@ def test_an_order_that_did_not_take_broke_nothing() -> None:
     ],
 )
 def test_a_connection_ends_with_its_node(connection: EndedConnection, is_its: bool) -> None:
-    assert [each.connection for each in taken_along([connection], [DOWN], NODES, NOTICE_NS)] == (
+    assert [each.connection for each in lost_with_node([connection], [DOWN], NODES, NOTICE_NS)] == (
         [connection] if is_its else []
     )
 
 
 def test_all_connections_pass_the_load_balancer() -> None:
     down = Downtime("crash", "balancer", 10 * S, 11 * S, 20 * S)
-    found = taken_along([ended(11, "a"), ended(12, "b"), ended(16, "b")], [down], NODES, NOTICE_NS)
+    found = lost_with_node([ended(11, "a"), ended(12, "b"), ended(16, "b")], [down], NODES, NOTICE_NS)
     assert [each.connection.at_ns for each in found] == [11 * S, 12 * S]
 
 
 def test_what_should_have_been_answered_before_is_not_taken_along() -> None:
-    (found,) = taken_along([ended(13, "a", 5, 9.9, 10.1, 12)], [DOWN], NODES, NOTICE_NS)
+    (found,) = lost_with_node([ended(13, "a", 5, 9.9, 10.1, 12)], [DOWN], NODES, NOTICE_NS)
     assert found.messages == (2, 3)
 
 
 def test_a_drop_shows_when_the_node_went_down() -> None:
-    (found,) = taken_along([ended(10.2, "a", 9.1, 9.3)], [DOWN], NODES, NOTICE_NS)
+    (found,) = lost_with_node([ended(10.2, "a", 9.1, 9.3)], [DOWN], NODES, NOTICE_NS)
     assert found.messages == (1,)

@@ -8,7 +8,7 @@ from squall.record.failures import Failure
 from squall.record.resources import ResourceSample
 from squall.record.run import RunRecord
 from squall.record.snapshots import Endpoint, Event, Interval, WorkerSample
-from squall.statistics.history import CHECKS_MAX, EVENTS_MAX, FAILURE_KINDS_MAX, PLACES_MAX, History
+from squall.statistics.history import CHECKS_MAX, ENDPOINTS_MAX, EVENTS_MAX, FAILURE_KINDS_MAX, History
 from squall.statistics.timeline import Timeline
 from unit.store.samples import HEADER
 
@@ -81,7 +81,7 @@ def test_every_second_is_as_it_was_recorded() -> None:
 
 def test_each_place_has_its_own_series() -> None:
     history = History.of(record())
-    assert [history.place_name(number) for number in history.place_numbers] == [
+    assert [history.endpoint_name(number) for number in history.endpoint_numbers] == [
         "a at ws://one",
         "b at ws://two",
     ]
@@ -105,14 +105,14 @@ def test_live_and_from_the_record_are_the_same() -> None:
 
 
 def test_many_places_share_the_last_series() -> None:
-    places = [Endpoint(f"ws://{number}", "") for number in range(PLACES_MAX + 5)]
+    places = [Endpoint(f"ws://{number}", "") for number in range(ENDPOINTS_MAX + 5)]
     cells = [connections(1, place=number) for number in range(len(places))]
     history = History()
     history.accept(second(0, *cells, places=places))
-    assert history.place_numbers[-1] == PLACES_MAX
-    assert history.place_name(PLACES_MAX) == "all others"
-    assert history.place_name(0) == "ws://0"
-    assert listed(history.run.mean(f"{PLACES_MAX}:held")) == [5]
+    assert history.endpoint_numbers[-1] == ENDPOINTS_MAX
+    assert history.endpoint_name(ENDPOINTS_MAX) == "all others"
+    assert history.endpoint_name(0) == "ws://0"
+    assert listed(history.run.mean(f"{ENDPOINTS_MAX}:held")) == [5]
 
 
 def test_many_troubles_and_events_stay_bounded() -> None:
