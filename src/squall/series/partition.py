@@ -49,6 +49,8 @@ if TYPE_CHECKING:
 
 Behavior = Literal["minority_becomes_readonly", "no_writes_accepted"]
 
+_BATCHED_HZ: Final = 3000
+"""Above so many operations per second, clients and bundled nodes work in larger batches, so that two cores carry both."""
 _KEYS_MAX: Final = 1000
 _READS_OF_KEY_HZ: Final = 5 / 3
 """On each node, at least: the final reads then reach every key there."""
@@ -225,6 +227,10 @@ class PartitionSeries(StateSeries[PartitionScenario, PartitionResult, PartitionS
         """See `StateSeries`."""
         return (self.cluster_configuration or ClusterConfiguration()).nodes
 
+    def cluster_options(self) -> dict[str, Any]:
+        """See `StateSeries`."""
+        return {"batch_window": 0.035} if sum(self.rates_hz) > _BATCHED_HZ else {}
+
     def steps(self, target: Target) -> list[Step[PartitionScenario]]:
         """One for each partition. Raises `PlanError`: the cluster cannot have one."""
         nodes = self.cluster_of(target).nodes
@@ -243,6 +249,11 @@ class PartitionSeries(StateSeries[PartitionScenario, PartitionResult, PartitionS
             }
             settings = self.clients(target, connections, **self._workload(connections, len(nodes)))
             settings |= {"load.hold": hold_s, "faults": [fault]}
+            if target.bundled and sum(self.rates_hz) > _BATCHED_HZ:
+                engine = target.scenario.engine
+                settings |= (
+                    {} if "pacing_window" in engine.model_fields_set else {"engine.pacing_window": 0.01}
+                )
             key = "-".join(re.findall("[a-z0-9]+", asked.scenario.lower()))[:40] or "partition"
             steps.append(Step(requested=asked, key=key, settings=settings, name=asked.scenario))
         return steps

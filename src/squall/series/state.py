@@ -70,6 +70,10 @@ class StateSeries(Series[T, S, R]):
         """The names of the bundled cluster's nodes."""
         return ("ws-node-1", "ws-node-2", "ws-node-3")
 
+    def cluster_options(self) -> dict[str, Any]:
+        """Further settings of the bundled cluster."""
+        return {}
+
     @asynccontextmanager
     async def service(self, *, bundled: bool) -> AsyncIterator[dict[str, Any]]:
         """The addresses of a bundled cluster are known once it is up.
@@ -116,6 +120,7 @@ class StateSeries(Series[T, S, R]):
             state=True,
             bugs=tuple(self.bugs),
             bug_seed=target.scenario.seed,
+            **self.cluster_options(),
         )
         async with started(settings) as cluster:
             urls = cluster.urls if self.has_sessions else cluster.node_urls.values()
