@@ -23,8 +23,10 @@ def problem_count(totals: Totals, kind: ProblemKind) -> int:
 def _reader(figure: Callable[[MessageTotals], Reading]) -> Callable[[Totals, Selection], Reading]:
     def read(totals: Totals, selection: Selection) -> Reading:
         actions = totals.actions(selection)
-        # A misspelt name must not pass.
-        return figure(actions) if selection.action in (None, *totals.action_names) else None
+        # A misspelt name, or a run without actions, must not pass.
+        names = totals.action_names
+        is_known = bool(names) if selection.action is None else selection.action in names
+        return figure(actions) if actions.intended or is_known else None
 
     return read
 

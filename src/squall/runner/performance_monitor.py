@@ -256,8 +256,15 @@ def _charts_of_run(run: ActiveRun) -> dict[str, str]:
     summary = summary_of(record, run.folder)
     charts = overview(history, summary)
     for chart in resources(history, chart_annotations(history, summary.outages)):
-        charts["-".join(re.findall(r"[a-z0-9]+", chart.title.lower()))] = chart
+        charts[_graph_key(chart.title)] = chart
     return {name: svg_file(chart) for name, chart in charts.items()}
+
+
+def _graph_key(title: str) -> str:
+    """The key of a chart in `graphs`. Keys are public, so two of them differ from their titles."""
+    figure, _, source = title.partition(":")
+    figure = {"CPU": "processor", "Custom metrics": "figures of its own"}.get(figure, figure)
+    return "-".join(re.findall(r"[a-z0-9]+", f"{figure} {source}".lower()))
 
 
 def _charts_of_records(recorded: Sequence[RecordedMetrics]) -> dict[str, str]:

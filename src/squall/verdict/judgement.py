@@ -11,13 +11,15 @@ import math
 import operator
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Final, Self
+from typing import TYPE_CHECKING, Final, Self
 
 from msgspec.structs import replace
 
-from squall.metrics.totals import Totals
 from squall.record.verdicts import BoundSource, CheckResult, Judgement
 from squall.units import counted
+
+if TYPE_CHECKING:
+    from squall.metrics.totals import Totals
 
 OPERATORS: Final[dict[str, Callable[[float, float], bool]]] = {
     "<": operator.lt,

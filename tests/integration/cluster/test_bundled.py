@@ -63,6 +63,8 @@ def test_what_breaks_a_server_can_be_undone(server: str) -> None:
         async with started(SMALL) as cluster:
             assert await cluster.is_up(server)
             for action, undo in UNDONE_BY.items():
+                if action == "partition":
+                    continue  # needs etcd: see test_state.py
                 await cluster.act(action, server)
                 assert not await cluster.is_up(server), action
                 with pytest.raises(EnvironmentFailure, match=f"{server}.* is "):

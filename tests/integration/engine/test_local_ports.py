@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import socket
+import struct
 from collections.abc import Iterator
 from contextlib import ExitStack
 from itertools import pairwise
@@ -20,6 +21,19 @@ SOURCE = "127.0.0.77"
 WIDTH = 4
 
 
+def can_connect_from(ports: range) -> bool:
+    """A connect skips every port that a server is bound to, on any address, even in TIME_WAIT."""
+    with socket.create_server(("127.0.0.1", 0), backlog=64) as listener:
+        for port in ports:
+            with socket.socket() as sock:
+                sock.setsockopt(
+                    socket.IPPROTO_IP, 51, struct.pack("I", port << 16 | port)
+                )  # IP_LOCAL_PORT_RANGE
+                if sock.connect_ex(listener.getsockname()):
+                    return False
+    return True
+
+
 @pytest.fixture
 def ports() -> tuple[int, int]:
     """Two parts of the range of this machine."""
@@ -28,7 +42,8 @@ def ports() -> tuple[int, int]:
         pytest.skip("this system does not tell its range of ports")
     if not holds_to_parts():
         pytest.skip("this kernel holds no socket to a part of its range (Linux 6.3)")
-    first = found[0] + 128
+    candidates = range(found[0] + 128, found[1] - 2 * WIDTH, 2 * WIDTH)
+    first = next(each for each in candidates if can_connect_from(range(each, each + 2 * WIDTH)))
     return first, first + 2 * WIDTH - 1
 
 

@@ -53,9 +53,9 @@ def test_a_sound_service_keeps_the_order_in_every_pattern(tmp_path: Path) -> Non
 
 
 def test_swapped_messages_fail_a_burst_and_who_waits_for_each_reply_has_none_to_swap(tmp_path: Path) -> None:
-    """The service holds each tenth message back until the next one: in sequence that is a reply that never comes."""
+    """The service holds each seventh message back until the next one; each tenth would be the last of its burst."""
     burst = [each for each in TESTS if each.send_pattern == "burst"]
-    with broken_server("reorder", every=10) as service:
+    with broken_server("reorder", every=7) as service:
         result = carried_out(service.url, burst, tmp_path / "series")
     (of_burst,) = result.tests
     assert of_burst.validation.meets_ordering_requirement is False
