@@ -64,6 +64,7 @@ class ServedSecond:
     delivered: int
     response_p95_ms: float | None
     connects_failed: int = 0
+    lost: int = 0
     lost_silent: int = 0
 
 
@@ -183,7 +184,7 @@ class _Watched:
         changes, seconds = sorted(self.changes), self.seconds
         lost_s = (each.at_s for each in changes if each.lost and each.at_s >= self.found.ordered_s)
         zero_s = min([self.found.took_s, *lost_s, *self.silent_s])
-        before = level_of(self.before) if len(self.before) >= BEFORE_MIN_S else None
+        before = level_of(self.before) if _is_baseline(self.before) else None
         back = None if before is None else _back(seconds, before, zero_s)
         until_s = seconds[-1].end_s if back is None and seconds else zero_s if back is None else back.end_s
         lost = [change for change in changes if change.lost and zero_s <= change.at_s <= until_s]
@@ -234,6 +235,7 @@ def _served(interval: Interval, totals: Totals, since_ns: int) -> ServedSecond:
         delivered=delivered,
         response_p95_ms=milliseconds(response.quantile_ns(0.95)),
         connects_failed=sum(cell.failed for cell in interval.connections),
+        lost=sum(change.lost for change in interval.changes),
         lost_silent=sum(
             count
             for cell in interval.connections
@@ -241,6 +243,11 @@ def _served(interval: Interval, totals: Totals, since_ns: int) -> ServedSecond:
             if failure.kind == "silent"
         ),
     )
+
+
+def _is_baseline(seconds: Sequence[ServedSecond]) -> bool:
+    """Whether they are enough, and undisturbed: a service that was already failing would recover too easily."""
+    return len(seconds) >= BEFORE_MIN_S and sum(each.lost for each in seconds) <= SHARE * seconds[-1].held
 
 
 def level_of(seconds: Sequence[ServedSecond]) -> ServiceLevel:

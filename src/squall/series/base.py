@@ -376,6 +376,14 @@ def ramps(connections: int) -> dict[str, Any]:
     return {"load.connections": connections, "load.ramp_up": ramp, "load.ramp_down": ramp, "load.warm_up": 0}
 
 
+def silence_for(rate_hz: float) -> dict[str, Any]:
+    """A silence deadline of 2 to 10 s that suits this message rate per connection, as a setting.
+
+    A connection is pinged after half of the deadline. If that were between any two messages, pings would double the load.
+    """
+    return {"load.reconnect.silence": min(10.0, max(2.0, 4 / rate_hz))}
+
+
 def threshold(metric: str, bound: str, *, required: bool = True) -> dict[str, Any]:
     """A threshold of a step's run."""
     return {"metric": metric, "threshold": bound, "required": required}

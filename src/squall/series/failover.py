@@ -35,6 +35,7 @@ from squall.series.base import (
     holds,
     ramps,
     seconds,
+    silence_for,
 )
 from squall.statistics.formatting import count, duration, milliseconds, percent
 
@@ -147,7 +148,7 @@ def fault_of(
 _BY_SCALE: Final[dict[Scale, dict[str, Any]]] = {
     "full": {"size": (10_000, 5000.0), "baseline_s": 15.0},
     "standard": {"size": (2000, 1000.0), "baseline_s": 10.0},
-    "smoke": {"size": (300, 300.0), "baseline_s": 4.5},
+    "smoke": {"size": (300, 600.0), "baseline_s": 4.5},
 }
 
 # --- results ---
@@ -362,7 +363,7 @@ class FailoverSeries(Series[FailoverScenario, FailoverResult, FailoverSeriesResu
             found["traffic.rate"] = self._rate_hz(connections)
         if target.bundled:
             found["cluster"] = {**_BUNDLED, "name": _cluster_name()}
-            found["traffic.during_ramp"] = False
+            found |= {"traffic.during_ramp": False, **silence_for(self._rate_hz(connections))}
             found["exchange"] = {"kind": "ack", "timeout": 2.0, "retries": 10}
         return found
 

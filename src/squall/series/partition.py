@@ -24,8 +24,17 @@ from squall.consistency.partitions import partitions_of
 from squall.errors import PlanError
 from squall.reports.document import Block, Column, Drawing, Picture, Section, Sentences, table_of
 from squall.scale import Scale
-from squall.scenario.state import FINAL_READS_S
-from squall.series.base import Command, FinishedStep, SeriesResult, Step, StepResult, Target, figure_of, holds
+from squall.series.base import (
+    Command,
+    FinishedStep,
+    SeriesResult,
+    Step,
+    StepResult,
+    Target,
+    figure_of,
+    holds,
+    silence_for,
+)
 from squall.series.state import (
     BUG_FLAG,
     IN_EFFECT,
@@ -233,6 +242,8 @@ class PartitionSeries(StateSeries[PartitionScenario, PartitionResult, PartitionS
 
     def steps(self, target: Target) -> list[Step[PartitionScenario]]:
         """One for each partition. Raises `PlanError`: the cluster cannot have one."""
+        from squall.scenario.state import FINAL_READS_S
+
         nodes = self.cluster_of(target).nodes
         if self.cluster_configuration is not None and set(self.cluster_configuration.nodes) != set(nodes):
             raise PlanError("cluster_configuration.nodes differs from cluster.nodes of the scenario")
@@ -249,6 +260,7 @@ class PartitionSeries(StateSeries[PartitionScenario, PartitionResult, PartitionS
             }
             settings = self.clients(target, connections, **self._workload(connections, len(nodes)))
             settings |= {"load.hold": hold_s, "faults": [fault]}
+            settings |= silence_for(sum(self.rates_hz) / connections)
             if target.bundled and sum(self.rates_hz) > _BATCHED_HZ:
                 engine = target.scenario.engine
                 settings |= (

@@ -187,3 +187,10 @@ def test_one_connection_that_stays_away_is_counted() -> None:
     got = watch(seconds, lost(5.3, 100), opened(5.9, 99))
     assert got.recovery_s is not None
     assert (got.reconnected_s, got.still_missing) == (None, 1)
+
+
+def test_a_hold_that_was_already_losing_connections_is_no_baseline() -> None:
+    seconds = [a_second(n) for n in range(20)]
+    assert watch(seconds, lost(2.5, 15), opened(2.9, 15)).recovery_s is not None
+    got = watch(seconds, lost(2.5, 16), opened(2.9, 16))
+    assert (got.before, got.recovery_s) == (None, None)

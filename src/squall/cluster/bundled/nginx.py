@@ -43,7 +43,7 @@ http {{
 {servers}
   }}
   server {{
-    listen 127.0.0.1:{port} reuseport backlog=4096 so_keepalive=1s:1s:3;
+    listen 127.0.0.1:{port} reuseport backlog=4096 so_keepalive=10s:1s:3;
     reset_timedout_connection on;
     location = {health} {{ return 200; }}
     location / {{
