@@ -50,7 +50,7 @@ _REQUIREMENTS: Final[dict[str, tuple[_Requirement, str]]] = {
         ),
         "there is no opening",
     ),
-    **{each.name: (_has_users, "no population has users") for each in USER_METRICS if each.kind != "counter"},
+    **{each.name: (_has_users, "no population has users") for each in USER_METRICS if "action" in each.tags},
     "ws_ping": (_pinged, "no pings are sent; set traffic.ping_interval"),
     "ws_reconnect_time": (
         lambda scenario, populations: scenario.load.reconnect.replaces_dropped(

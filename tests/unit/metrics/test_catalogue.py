@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 
 import pytest
+from msgspec.structs import replace
 
 from made_runs import S, a_run, connections, messages, second, some_totals, times
 from squall.metrics.catalogue import CATALOGUE, METRICS, table
@@ -16,6 +17,7 @@ from squall.metrics.totals import EVERYTHING, Selection, Totals
 from squall.record.failures import Failure
 from squall.record.reconciliation import Reconciliation
 from squall.record.resources import FIGURES, ResourceSample, Role
+from squall.record.snapshots import UserReport
 from squall.statistics.distribution import Distribution
 
 READINGS = {
@@ -33,6 +35,7 @@ def a_watched_run() -> Totals:
         connections(0, pushed=1, push_sequenced=1),
         messages(0, causal_pairs=CAUSAL_PAIRS_MIN, acknowledged=1, retried=1),
     )
+    totals.add(replace(second(5), users=UserReport(actions=[("talk", messages(1))])))
     totals.reconciliation = Reconciliation(delayed=10)
     for role in ROLES:
         totals.sampled(
@@ -41,6 +44,10 @@ def a_watched_run() -> Totals:
             )
         )
     return totals
+
+
+def test_actions_are_not_measured_in_a_run_without_any() -> None:
+    assert CATALOGUE["ws_actions_failed"].read(a_run(), EVERYTHING) is None
 
 
 def test_names_are_unique() -> None:
